@@ -71,7 +71,10 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         @Parameters(paramLabel = "TOPIC", description = "Letters, digits, '.', '_' and '-'.")
         private String topic = "";
 
-        @Option(names = "--partitions", paramLabel = "N", description = "Default: the cluster's.")
+        @Option(
+                names = "--partitions",
+                paramLabel = "N",
+                description = "Default: the node's num.partitions.")
         private @Nullable Integer partitions;
 
         @Option(

@@ -28,7 +28,7 @@ public record AdminRoom(
             LeaderOffsets leaders) {
         var changes = new Changes(metadata, followed);
         return new AdminRoom(
-                new TopicAdmin(metadata, access, limits, changes),
+                new TopicAdmin(metadata, access, limits, configs, changes),
                 new ConfigAdmin(metadata, access, configs, changes),
                 new ClusterAdmin(metadata, access, changes),
                 new RecordDeletions(metadata, access, limits, configs, leaders, changes));

@@ -9,6 +9,7 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.ConfigResolver.Resolved;
 import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.metadata.image.TopicImage;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -63,6 +65,18 @@ public record EffectiveConfigs(BrokerConfig config) {
         return ofTopic(resolver, topicId, replicas);
     }
 
+    /// Returns this node's `num.partitions`.
+    int defaultPartitions() {
+        return config.get(BrokerConfigKey.NUM_PARTITIONS);
+    }
+
+    /// Returns this node's `default.replication.factor`, or empty if the controller derives it from
+    /// the number of brokers.
+    OptionalInt configuredReplicationFactor() {
+        var factor = config.find(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR);
+        return factor == null ? OptionalInt.empty() : OptionalInt.of(factor);
+    }
+
     /// Whether a topic lets records go that no newer ones replace.
     boolean deletes(ClusterImage image, TopicImage topic) {
         var policy =
@@ -84,9 +98,29 @@ public record EffectiveConfigs(BrokerConfig config) {
                 .of(new ConfigScope.Broker(nodeId))
                 .forEach((name, value) -> addKept(values, name, value, Source.BROKER));
         if (nodeId == config.nodeId()) {
-            BrokerConfigKey.all().forEach(key -> values.add(ofFile(key)));
+            BrokerConfigKey.all()
+                    .forEach(
+                            key ->
+                                    values.add(
+                                            key.equals(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR)
+                                                    ? defaultReplicationFactor(image)
+                                                    : ofFile(key)));
         }
         return values;
+    }
+
+    /// Describes `default.replication.factor`, whose default depends on the size of the cluster.
+    private ConfigValue defaultReplicationFactor(ClusterImage image) {
+        var key = BrokerConfigKey.DEFAULT_REPLICATION_FACTOR;
+        int derived = TopicRules.defaultReplicationFactor(image.brokers());
+        var configured = configuredReplicationFactor();
+        return new ConfigValue(
+                key.name(),
+                Integer.toString(configured.orElse(derived)),
+                configured.isPresent() ? Source.FILE : Source.DEFAULT,
+                Integer.toString(derived),
+                key.doc(),
+                false);
     }
 
     /// What counts on this node.

@@ -32,19 +32,26 @@ public final class TopicAdmin {
     private final MetadataSource metadata;
     private final Access access;
     private final ApiLimits limits;
+    private final EffectiveConfigs configs;
     private final Changes changes;
 
-    TopicAdmin(MetadataSource metadata, Access access, ApiLimits limits, Changes changes) {
+    TopicAdmin(
+            MetadataSource metadata,
+            Access access,
+            ApiLimits limits,
+            EffectiveConfigs configs,
+            Changes changes) {
         this.metadata = metadata;
         this.access = access;
         this.limits = limits;
+        this.configs = configs;
         this.changes = changes;
     }
 
     /// A topic that is wanted.
     ///
-    /// @param partitions how many; empty: as many as the cluster's configuration says
-    /// @param replicationFactor replicas of each; empty: likewise
+    /// @param partitions how many; empty: this node's `num.partitions`
+    /// @param replicationFactor replicas of each; empty: this node's `default.replication.factor`
     /// @param configs what differs from the cluster's configuration
     /// @param isCheck whether only to say what would be made
     public record NewTopic(
@@ -57,13 +64,16 @@ public final class TopicAdmin {
     public CompletionStage<Changed<TopicMade>> create(NewTopic wanted, Caller caller) {
         access.requireTopic(caller, Operation.CREATE, wanted.name);
         TopicErrors.requireName(wanted.name);
-        limits.requirePartitions(wanted.partitions.orElse(0));
+        int partitions = wanted.partitions.orElseGet(configs::defaultPartitions);
+        limits.requirePartitions(partitions);
         var command =
                 new ControllerCommand.CreateTopic(
                         UUID.randomUUID(),
                         wanted.name,
-                        wanted.partitions,
-                        wanted.replicationFactor,
+                        OptionalInt.of(partitions),
+                        wanted.replicationFactor.isPresent()
+                                ? wanted.replicationFactor
+                                : configs.configuredReplicationFactor(),
                         new TreeMap<>(wanted.configs),
                         wanted.isCheck,
                         false);

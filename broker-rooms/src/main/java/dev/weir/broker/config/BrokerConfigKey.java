@@ -2,6 +2,7 @@
 package dev.weir.broker.config;
 
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.controller.core.ControllerSettings;
 
 import org.jspecify.annotations.Nullable;
 
@@ -237,6 +238,25 @@ public record BrokerConfigKey<T>(
                     "Whether a client of Apache Kafka that asks this node for a topic that is not"
                             + " there gets one, as the cluster's configuration says. `weir dev`"
                             + " writes `true`.");
+    public static final BrokerConfigKey<Integer> NUM_PARTITIONS =
+            optional(
+                    "num.partitions",
+                    ConfigType.integer(1, ControllerSettings.DEFAULT.partitionsPerBatchMax()),
+                    "",
+                    "1",
+                    "The number of partitions of a topic that is created through this node without"
+                            + " a partition count, including topics created on first use. Use the"
+                            + " same value on every node.");
+    public static final BrokerConfigKey<Integer> DEFAULT_REPLICATION_FACTOR =
+            optional(
+                    "default.replication.factor",
+                    ConfigType.integer(1, Short.MAX_VALUE),
+                    "",
+                    null,
+                    "The replication factor of a topic that is created through this node without"
+                            + " one. Creation fails if the cluster has fewer nodes. If not set: 3,"
+                            + " or the number of registered nodes if that is lower. Use the same"
+                            + " value on every node.");
     public static final BrokerConfigKey<Boolean> INSECURE_LISTENERS =
             optional(
                     "insecure.listeners",

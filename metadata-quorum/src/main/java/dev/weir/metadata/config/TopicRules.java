@@ -1,14 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ConfigsImage;
 
 import java.util.UUID;
 
-/// The two settings that decide who is in sync; the same on every node.
+/// Resolves the replication settings of topics. The result is the same on every node.
 public final class TopicRules {
 
+    private static final int DEFAULT_REPLICATION_FACTOR = 3;
+
     private TopicRules() {}
+
+    /// Returns the replication factor of a new topic when neither the request nor the node's
+    /// configuration has one: 3, or the number of brokers that can take replicas if that is lower,
+    /// and at least 1. Fenced brokers count.
+    public static int defaultReplicationFactor(BrokersImage brokers) {
+        long usable = brokers.all().stream().filter(BrokerState::hasUsableDirectory).count();
+        return Math.clamp(usable, 1, DEFAULT_REPLICATION_FACTOR);
+    }
 
     /// Replicas that must be in sync for `acks=all`: the topic's or the cluster's setting, else a
     /// majority; never more than the topic has.

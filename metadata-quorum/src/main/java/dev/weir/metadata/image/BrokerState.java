@@ -25,6 +25,12 @@ public record BrokerState(
         return registration.nodeId();
     }
 
+    /// Whether at least one of the broker's directories has not failed, so that it can be assigned
+    /// new replicas.
+    public boolean hasUsableDirectory() {
+        return !failedDirectories.containsAll(registration.directories());
+    }
+
     /// The incarnation that is registered now.
     public UUID incarnation() {
         return registration.incarnation();

@@ -43,7 +43,7 @@ record DecisionContext(
     /// have too few of them for good.
     List<BrokerState> placeable() {
         return image.brokers().all().stream()
-                .filter(b -> !b.failedDirectories().containsAll(b.registration().directories()))
+                .filter(BrokerState::hasUsableDirectory)
                 .sorted(Comparator.comparing(broker -> !isPresent(broker)))
                 .toList();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
 import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.BrokerState;
@@ -20,9 +21,6 @@ import java.util.UUID;
 
 /// Decides [CreateTopic]. A repetition with the same topic id is answered as the first time.
 final class TopicCreation {
-
-    /// Replicas of a topic that names no replication factor, where as many brokers are registered.
-    private static final int DEFAULT_REPLICATION_FACTOR = 3;
 
     private TopicCreation() {}
 
@@ -54,7 +52,7 @@ final class TopicCreation {
         var brokers = context.placeable();
         var replicationFactor =
                 command.replicationFactor()
-                        .orElse(Math.min(DEFAULT_REPLICATION_FACTOR, brokers.size()));
+                        .orElse(TopicRules.defaultReplicationFactor(context.image().brokers()));
         var isPossible =
                 replicationFactor >= 1
                         && replicationFactor <= brokers.size()
