@@ -60,6 +60,9 @@
     <weir.commit>unknown</weir.commit>
     <!-- So that -am with -Dtest builds the modules below, which have no such test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <!-- JUnit tags. Tests tagged "long" run only in the profile "long". -->
+    <weir.test.groups/>
+    <weir.test.excludedGroups>long</weir.test.excludedGroups>
     <weir.sources.phase>verify</weir.sources.phase>
     <weir.sources.mode>check</weir.sources.mode>
     <argLine/>
@@ -394,6 +397,8 @@
           <configuration>
             <argLine>@{argLine} ${weir.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <groups>${weir.test.groups}</groups>
+            <excludedGroups>${weir.test.excludedGroups}</excludedGroups>
           </configuration>
         </plugin>
         <plugin>
@@ -403,6 +408,8 @@
           <configuration>
             <argLine>@{argLine} ${weir.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <groups>${weir.test.groups}</groups>
+            <excludedGroups>${weir.test.excludedGroups}</excludedGroups>
           </configuration>
           <executions>
             <execution>
@@ -638,6 +645,15 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- ./mvnw verify -Plong   runs only the tests tagged "long". The default build checks the sources' format. -->
+      <id>long</id>
+      <properties>
+        <weir.test.groups>long</weir.test.groups>
+        <weir.test.excludedGroups/>
+        <weir.sources.phase>none</weir.sources.phase>
+      </properties>
+    </profile>
     <profile>
       <!-- ./mvnw -Prelease -DskipTests -pl client -am package   makes target/*-sources.jar and target/*-javadoc.jar of
            what other programs depend on. -->

@@ -13,8 +13,8 @@
   <description>Simulator, clusters of real processes, history checker.</description>
 
   <properties>
-    <weir.it.groups/>
-    <weir.it.excludedGroups>faults,examples,console</weir.it.excludedGroups>
+    <weir.it.groups>${weir.test.groups}</weir.it.groups>
+    <weir.it.excludedGroups>faults,examples,console,${weir.test.excludedGroups}</weir.it.excludedGroups>
   </properties>
 
   <dependencies>

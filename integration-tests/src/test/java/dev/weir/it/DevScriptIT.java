@@ -3,6 +3,7 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// `./weir-dev`, with which one looks at a change.
+@Tag("long")
 class DevScriptIT {
 
     private static final Path SOURCES = Path.of("..").toAbsolutePath().normalize();

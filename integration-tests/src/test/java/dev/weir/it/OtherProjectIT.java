@@ -7,6 +7,7 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /// Projects that are not part of this build, with the files that `docs/clients.md` begins with.
+@Tag("long")
 class OtherProjectIT {
 
     private static final Path ROOT = Path.of("..");

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Much data on three nodes: a text, and a node that was away while others wrote.
 @Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class RefillIT {
 
     private static final int LINES = 60_000;

@@ -15,6 +15,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import java.util.stream.IntStream;
 
 /// Nodes that lose their disk, as docs/operations.md has them replaced, while clients go on.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class ReplacedDiskIT {
 
     private static final int BROKER = 4;

@@ -4,6 +4,7 @@ package dev.weir.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 @Order(1)
+@Tag("long")
 class ReproducibleBinaryIT {
 
     @TempDir Path elsewhere;

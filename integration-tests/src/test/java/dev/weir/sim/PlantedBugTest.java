@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -13,14 +14,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/// A checker that never objects proves nothing: each planted bug must be seen. With
-/// `-Dsim.plants=all` also those that need many seeds.
+/// A checker that never objects proves nothing: each planted bug must be seen. With `-Plong
+/// -Dsim.plants=all` also those that need many seeds.
 class PlantedBugTest {
 
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.plants"));
     private static final long SEEDS_MAX = IS_ALL ? 10_000 : 200;
 
     @Test
+    @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void everyPlantedBugIsSeen() {
         var unseen = Collections.synchronizedList(new ArrayList<String>());

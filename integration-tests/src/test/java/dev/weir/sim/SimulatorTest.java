@@ -3,9 +3,11 @@ package dev.weir.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.util.ArrayList;
@@ -20,19 +22,19 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void everyInvariantHoldsInEverySeed() {
-        holdsInEverySeed(Scenario.CLUSTER, 1_000);
+        holdsInEverySeed(Scenario.CLUSTER, 200);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void everyInvariantOfGroupsHoldsInEverySeed() {
-        holdsInEverySeed(Scenario.GROUPS, 1_000);
+        holdsInEverySeed(Scenario.GROUPS, 200);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void everyInvariantOfClassicGroupsHoldsInEverySeed() {
-        holdsInEverySeed(Scenario.CLASSIC, 500);
+        holdsInEverySeed(Scenario.CLASSIC, 200);
     }
 
     @Test
@@ -47,10 +49,21 @@ class SimulatorTest {
         holdsInEverySeed(Scenario.SEARCHES, 100);
     }
 
-    private static void holdsInEverySeed(Scenario scenario, long usualCount) {
-        long from = Long.getLong("sim.from", 1);
-        long count = Long.getLong("sim.seeds", usualCount);
+    /// Continues after the seeds of the tests above.
+    @ParameterizedTest
+    @CsvSource({"CLUSTER, 201, 800", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
+    @Tag("long")
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void invariantsHoldInFurtherSeeds(Scenario scenario, long from, long count) {
+        holdsInEverySeed(scenario, from, count);
+    }
 
+    private static void holdsInEverySeed(Scenario scenario, long usualCount) {
+        holdsInEverySeed(
+                scenario, Long.getLong("sim.from", 1), Long.getLong("sim.seeds", usualCount));
+    }
+
+    private static void holdsInEverySeed(Scenario scenario, long from, long count) {
         var summary = Seeds.run(scenario, from, count, THREADS, false, System.out::println);
 
         assertThat(summary.complaints()).isEmpty();
