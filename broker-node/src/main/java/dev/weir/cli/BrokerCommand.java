@@ -2,7 +2,9 @@
 package dev.weir.cli;
 
 import dev.weir.client.ConfigScope;
+import dev.weir.client.ConfigValue;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.Secret;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -56,11 +58,16 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
             var configs = client.admin().describeConfigs(new ConfigScope.Broker(nodeId));
             if (wantsJson()) {
                 var json = Json.object();
-                configs.forEach(config -> json.put(config.name(), config.value()));
+                configs.forEach(config -> json.put(config.name(), displayed(config)));
                 out().println(Json.object().put("node", nodeId).put("configs", json));
                 return;
             }
-            configs.forEach(config -> out().println(config.name() + "=" + config.value()));
+            configs.forEach(config -> out().println(config.name() + "=" + displayed(config)));
+        }
+
+        private static String displayed(ConfigValue config) {
+            boolean isSet = !config.source().equals("default");
+            return config.isSensitive() && isSet ? Secret.HIDDEN : config.value();
         }
     }
 

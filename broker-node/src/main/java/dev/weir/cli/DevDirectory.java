@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.HostPort;
+import dev.weir.metadata.identity.PrivateDirectories;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -112,8 +114,13 @@ final class DevDirectory {
             if (Files.exists(home.resolve(DRAFT_NAME))) {
                 delete(home);
             }
-            Files.createDirectories(home);
+            PrivateDirectories.create(home);
             var draft = home.resolve(DRAFT_NAME);
+            // The settings may contain secrets.
+            Files.createFile(
+                    draft,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rw-------")));
             Files.writeString(draft, text(id, ports.get(id - 1), settings));
             voters.add(NodeFormat.format(BrokerConfig.load(draft), clusterId).toString());
         }

@@ -5,10 +5,13 @@ package dev.weir.client;
 ///
 /// @param source `default`, `file`, `cluster`, `broker` or `topic`
 /// @param isDynamic whether it can be changed while nodes run
+/// @param isSensitive whether the key holds a secret; `value` is then always empty, and `source`
+///   shows whether it is set
 public record ConfigValue(
         String name,
         String value,
         String source,
         String defaultValue,
         String description,
-        boolean isDynamic) {}
+        boolean isDynamic,
+        boolean isSensitive) {}

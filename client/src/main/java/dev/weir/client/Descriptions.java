@@ -101,7 +101,8 @@ final class Descriptions {
                         : source,
                 entry.getDefaultValue(),
                 entry.getDescription(),
-                entry.getDynamic());
+                entry.getDynamic(),
+                entry.getSensitive());
     }
 
     static ClusterDescription cluster(DescribeClusterResponse cluster) {

@@ -102,7 +102,7 @@ class AdminTest {
         assertThat(topic.configs())
                 .containsExactly(
                         new ConfigValue(
-                                "segment.bytes", "1048576", "topic", "268435456", "", true));
+                                "segment.bytes", "1048576", "topic", "268435456", "", true, false));
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.ForwardHeaders;
 import dev.weir.broker.security.Principal;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.Secret;
 
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -90,7 +91,7 @@ public final class ConsoleDoor implements AutoCloseable {
             WeirClient client,
             MetadataSource metadata,
             NodeState state,
-            @Nullable URI schemaRegistry) {}
+            @Nullable Secret<URI> schemaRegistry) {}
 
     /// Serves from now on.
     ///
@@ -101,7 +102,9 @@ public final class ConsoleDoor implements AutoCloseable {
         this.visitors = new Visitors(names);
         this.node = node;
         this.bridge = new CallBridge(node.services);
-        this.schemas = new SchemaRegistry(node.schemaRegistry);
+        this.schemas =
+                new SchemaRegistry(
+                        node.schemaRegistry == null ? null : node.schemaRegistry.reveal());
         try {
             server = HttpServer.create(address, BACKLOG);
         } catch (IOException e) {

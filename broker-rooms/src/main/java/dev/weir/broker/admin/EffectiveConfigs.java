@@ -159,6 +159,7 @@ public record EffectiveConfigs(BrokerConfig config) {
         var text = value == null ? "" : value.toString();
         var defaultText = Objects.requireNonNullElse(key.defaultText(), "");
         var source = text.equalsIgnoreCase(defaultText) ? Source.DEFAULT : Source.FILE;
-        return new ConfigValue(key.name(), text, source, defaultText, key.doc(), false);
+        return new ConfigValue(
+                key.name(), text, source, defaultText, key.doc(), false, key.type().isSecret());
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.config;
 
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.NearestName;
+import dev.weir.metadata.config.Secret;
 
 import org.jspecify.annotations.Nullable;
 
@@ -256,7 +257,9 @@ public final class BrokerConfig {
                                 .formatted(
                                         at(entry),
                                         key.name(),
-                                        Escape.quote(entry.text()),
+                                        key.type().isSecret()
+                                                ? Secret.HIDDEN
+                                                : Escape.quote(entry.text()),
                                         e.getMessage(),
                                         key.type().range().replace("`", "")),
                         e);

@@ -2,6 +2,7 @@
 package dev.weir.broker.config;
 
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.Secret;
 import dev.weir.metadata.controller.core.ControllerSettings;
 
 import org.jspecify.annotations.Nullable;
@@ -204,14 +205,15 @@ public record BrokerConfigKey<T>(
                             + " node's own addresses and `localhost` are always taken; any other"
                             + " name is refused, so that no page of a stranger reaches the console"
                             + " through the reader's browser.");
-    public static final BrokerConfigKey<URI> SCHEMA_REGISTRY =
+    public static final BrokerConfigKey<Secret<URI>> SCHEMA_REGISTRY =
             optional(
                     "schema.registry",
-                    ConfigType.httpAddress(),
+                    ConfigType.secret(ConfigType.httpAddress()),
                     "",
                     null,
                     "A schema registry with Confluent's API. The console shows records that were"
-                            + " written with its schemas as JSON.");
+                        + " written with its schemas as JSON. The address may contain a password,"
+                        + " so it is never returned or logged.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL =
             optional(
                     "kafka.protocol",

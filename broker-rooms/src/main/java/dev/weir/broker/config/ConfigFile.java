@@ -25,6 +25,10 @@ final class ConfigFile {
     private static final Pattern REPLACED_BY_SHELLS = Pattern.compile("~(/.*)?|.*\\$[A-Za-z{].*");
     private static final Pattern COMMENTED = Pattern.compile(".*\\s#.*");
 
+    /// Matches a line that begins with `key value` or `key: value`. If the value contains `=`, its
+    /// first part would be quoted in an error as an unknown key, and it may be a secret.
+    private static final Pattern OTHER_SEPARATOR = Pattern.compile("[^=:\\s]*+(:|\\s++[^=])");
+
     private ConfigFile() {}
 
     /// @param text the value as written, without blanks around it
@@ -69,7 +73,7 @@ final class ConfigFile {
                 continue;
             }
             var equals = text.indexOf('=');
-            if (equals < 1) {
+            if (equals < 1 || OTHER_SEPARATOR.matcher(text).lookingAt()) {
                 throw new ConfigException(
                         at(file, number)
                                 + ": not a line of the form key=value: correct it, or put # before"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.metadata.config.Secret;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ import java.util.stream.Stream;
 /// @param parser text to value; throws [IllegalArgumentException] with the reason
 public record ConfigType<T>(String name, String range, Function<String, T> parser) {
 
+    private static final String SECRET = "secret";
     private static final int LIST_MAX = 100;
     private static final Pattern WORD = Pattern.compile("[!-~]{1,255}");
     private static final Pattern HTTP_ADDRESS =
@@ -30,6 +33,26 @@ public record ConfigType<T>(String name, String range, Function<String, T> parse
                     "https?://([^\\s/@?#]+@)?(\\[[0-9a-f:.]+]|[^\\s/@:?#]+)(:\\d{1,5})?(/[^\\s?#]*)?");
     private static final Pattern UUID_TEXT =
             Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
+
+    /// Whether values of this type are [Secret]s, which are never returned or logged.
+    public boolean isSecret() {
+        return name.equals(SECRET);
+    }
+
+    /// Returns a type that parses like `plain` and wraps the result in a [Secret]. A parse error
+    /// has a fixed message and no cause, because the parser's own message may quote its input.
+    static <T> ConfigType<Secret<T>> secret(ConfigType<T> plain) {
+        return new ConfigType<>(
+                SECRET,
+                plain.range(),
+                text -> {
+                    try {
+                        return new Secret<>(plain.parser().apply(text));
+                    } catch (IllegalArgumentException _) {
+                        throw new IllegalArgumentException("the value is not valid");
+                    }
+                });
+    }
 
     /// @param min inclusive
     /// @param max inclusive

@@ -12,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,6 +27,10 @@ public final class RealDisk implements Disk {
 
     /// Name of the file that [#lock] locks.
     static final String LOCK_FILE = ".lock";
+
+    /// The mode of new directories, which keeps other users of the host from reading records.
+    private static final FileAttribute<?> OWNER_ONLY =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     @Override
     public DiskFile create(Path file) {
@@ -84,7 +90,7 @@ public final class RealDisk implements Disk {
     @Override
     public void createDirectories(Path directory) {
         try {
-            Files.createDirectories(directory);
+            Files.createDirectories(directory, OWNER_ONLY);
         } catch (IOException e) {
             throw IoErrors.of(directory, "createDirectories", e);
         }

@@ -4,6 +4,7 @@ package dev.weir.metadata.history;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.identity.AtomicFile;
+import dev.weir.metadata.identity.PrivateDirectories;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.PastChange;
@@ -69,7 +70,7 @@ public final class FileHistory implements MetadataHistory, AutoCloseable {
 
     private void load() {
         try {
-            Files.createDirectories(directory);
+            PrivateDirectories.create(directory);
             try (var files = Files.list(directory)) {
                 files.sorted().forEach(this::loadChapter);
             }

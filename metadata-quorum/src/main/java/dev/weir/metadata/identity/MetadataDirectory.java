@@ -57,7 +57,7 @@ public final class MetadataDirectory implements AutoCloseable {
     public static void format(
             Path path, DirectoryIdentity identity, BiConsumer<Path, DirectoryIdentity> prepare) {
         try {
-            Files.createDirectories(path);
+            PrivateDirectories.create(path);
             try (var entries = Files.newDirectoryStream(path)) {
                 for (var entry : entries) {
                     throw new QuorumException.NotEmpty(path, String.valueOf(entry.getFileName()));

@@ -5,6 +5,7 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.identity.PrivateDirectories;
 
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
@@ -39,7 +40,7 @@ final class RaftGroupDirectory {
     static void format(Path directory, DirectoryIdentity identity) {
         var group = groupPath(directory, identity);
         try {
-            Files.createDirectories(MetadataDirectory.raftPath(directory));
+            PrivateDirectories.create(MetadataDirectory.raftPath(directory));
             var storage =
                     RaftStorage.newBuilder()
                             .setDirectory(group.toFile())

@@ -24,6 +24,7 @@ final class ConfigViews {
                                         .setDefaultValue(value.defaultValue())
                                         .setDescription(value.description())
                                         .setDynamic(value.isDynamic())
+                                        .setSensitive(value.isSensitive())
                                         .build())
                 .toList();
     }

@@ -13,7 +13,8 @@ enum ConfigType {
     SHORT(4),
     LONG(5),
     DOUBLE(6),
-    LIST(7);
+    LIST(7),
+    PASSWORD(9);
 
     private final int number;
 

@@ -124,9 +124,18 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
                                 ConfigType.ofTopicKey(value.name()),
                                 value,
                                 value.name()));
+            } else if (value.isSensitive()) {
+                entries.add(sensitiveEntry(value));
             }
         }
         return entries;
+    }
+
+    /// Describes a secret as Kafka describes a password: sensitive, with a null value.
+    private static DescribeConfigsResourceResult sensitiveEntry(ConfigValue value) {
+        var entry = entry(value.name(), ConfigType.PASSWORD, value, value.name());
+        entry.synonyms().forEach(synonym -> synonym.setValue(null));
+        return entry.setValue(null).setIsSensitive(true).setReadOnly(!value.isDynamic());
     }
 
     private static Map<String, ConfigValue> byName(List<ConfigValue> values) {
