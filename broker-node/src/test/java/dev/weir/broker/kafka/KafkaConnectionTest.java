@@ -177,16 +177,18 @@ class KafkaConnectionTest {
 
     /// KIP-110.
     @Test
-    void zstdIsNotForClientsThatAreOlderThanIt() {
+    void zstdNeedsProduceVersion7ButIsFetchedWithEveryVersion() {
         var batch = RecordRequests.batch(Compression.ZSTD, "x".repeat(1_000));
         assertThat(produce(6, batch).errorCode())
                 .isEqualTo(Errors.UNSUPPORTED_COMPRESSION_TYPE.code());
 
         long offset = produce(7, batch).baseOffset();
 
-        assertThat(fetch(9, offset).errorCode())
-                .isEqualTo(Errors.UNSUPPORTED_COMPRESSION_TYPE.code());
-        assertThat(fetch(10, offset).errorCode()).isZero();
+        for (int version : List.of(4, 9, 10)) {
+            var fetched = fetch(version, offset);
+            assertThat(fetched.errorCode()).isZero();
+            assertThat(fetched.records().sizeInBytes()).isEqualTo(batch.limit());
+        }
     }
 
     @Test

@@ -67,6 +67,17 @@ class KafkaGatewayTest {
     }
 
     @Test
+    void consumerWithRackResetsOffsetThatIsOutOfRange() throws Exception {
+        client.admin().createTopic(new NewTopic("rack-reset", 1, 3, Map.of()), false);
+        KafkaPrograms.produce(bootstrap, "rack-reset", 10, Map.of());
+
+        for (var rack : List.of("rack-1", "rack-2", "rack-3")) {
+            assertThat(KafkaPrograms.firstOffsetRead(bootstrap, "rack-reset", rack, 1_000))
+                    .isZero();
+        }
+    }
+
+    @Test
     void clientsSeeOneBroker() throws Exception {
         try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
             assertThat(admin.describeCluster().nodes().get())

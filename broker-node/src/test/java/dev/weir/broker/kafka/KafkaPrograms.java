@@ -63,7 +63,26 @@ final class KafkaPrograms {
         return read;
     }
 
-    /// The same as a member of a group, which then commits where it got.
+    /// Seeks to `offset` in partition 0 with `auto.offset.reset=earliest` and a `client.rack`.
+    ///
+    /// @return the offset of the first record that is read, or -1 if none arrives
+    static long firstOffsetRead(String bootstrap, String topic, String rack, long offset) {
+        var config = new HashMap<String, Object>();
+        config.put("bootstrap.servers", bootstrap);
+        config.put("client.rack", rack);
+        config.put("auto.offset.reset", "earliest");
+        config.put("fetch.max.wait.ms", 50);
+        try (var consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            var partition = new TopicPartition(topic, 0);
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, offset);
+            var records = consumer.poll(PATIENCE);
+            return records.isEmpty() ? -1 : records.iterator().next().offset();
+        }
+    }
+
+    /// As [#consume], but as a member of a group, which then commits where it got.
     static TreeSet<String> consumeInGroup(
             String bootstrap, String topic, String group, String protocol, int count) {
         var config =

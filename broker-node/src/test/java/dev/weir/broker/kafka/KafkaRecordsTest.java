@@ -8,11 +8,14 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.kafka.Api;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -167,6 +170,59 @@ class KafkaRecordsTest {
                 KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3, 1_000})
+    void consumerWithRackResetsOffsetThatIsOutOfRange(long offset) throws Exception {
+        var topic = "rack-reset-" + offset;
+        int leader = createWithLeader(topic);
+        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+        var all = new dev.weir.client.TopicPartition(topic, 0);
+        client.admin().deleteRecords(Map.of(all, StartPosition.LATEST));
+        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+
+        assertThat(KafkaPrograms.firstOffsetRead(bootstrap, topic, followerRack(leader), offset))
+                .isEqualTo(10);
+        try (var raw = new RawClient(cluster.node(leader).port())) {
+            var response = fetchWithRack(raw, topic, offset, followerRack(leader));
+            assertThat(response.errorCode()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code());
+            assertThat(response.preferredReadReplica()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void leaderServesConsumerThatReturnsFromPreferredReplicaWithoutProgress() throws Exception {
+        var topic = "rack-return";
+        int leader = createWithLeader(topic);
+        var rack = followerRack(leader);
+        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+
+        try (var raw = new RawClient(cluster.node(leader).port())) {
+            assertThat(fetchWithRack(raw, topic, 0, rack).preferredReadReplica()).isPositive();
+
+            var again = fetchWithRack(raw, topic, 0, rack);
+
+            assertThat(again.preferredReadReplica()).isEqualTo(-1);
+            assertThat(again.records().sizeInBytes()).isPositive();
+            assertThat(fetchWithRack(raw, topic, 10, rack).preferredReadReplica()).isPositive();
+        }
+    }
+
+    private static int createWithLeader(String topic) {
+        client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
+        return client.admin().describeTopic(topic).partitions().getFirst().leader().orElseThrow();
+    }
+
+    private static String followerRack(int leader) {
+        return "rack-" + (leader % 3 + 1);
+    }
+
+    private static FetchResponseData.PartitionData fetchWithRack(
+            RawClient raw, String topic, long offset, String rack) {
+        var request = RecordRequests.fetch(topic, 0, offset).setRackId(rack);
+        var response = raw.ask(Api.FETCH, 12, request, new FetchResponseData());
+        return response.responses().getFirst().partitions().getFirst();
     }
 
     private static Object readFrom(KafkaConsumer<?, ?> consumer) {

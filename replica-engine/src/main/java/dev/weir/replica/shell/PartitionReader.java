@@ -157,7 +157,7 @@ final class PartitionReader {
             LogException.CorruptLogException damage) {
         onDamage.accept(damage);
         var command = fetch.command();
-        if (command.fromFollower()) {
+        if (command.fromFollower() && now.role() instanceof ReplicaRole.Follower) {
             fetch.answer(new FetchOutcome.Refused(now.hint()));
             return;
         }

@@ -121,6 +121,22 @@ class LocalPartitionTest {
     }
 
     @Test
+    void leaderReportsCorruptBatchToReaderThatAllowsFollowers() {
+        // The second batch seals the first segment, whose checksums are then verified on reads.
+        fixture.produce("a", Batches.ofBytes(40_000), Acks.ALL);
+        fixture.produce("b", Batches.ofBytes(40_000), Acks.ALL);
+        fixture.settle();
+        var segment = fixture.partition.log().segments().getFirst();
+        assertThat(fixture.disk.rot(segment.file(), (int) segment.sizeBytes() - 2, 1)).isTrue();
+        var outcomes = new ArrayList<FetchOutcome>();
+
+        fixture.partition.fetch(
+                new FetchCommand(0, 100, OptionalInt.empty(), false, true), outcomes::add);
+
+        assertThat(outcomes).singleElement().isInstanceOf(FetchOutcome.Corrupt.class);
+    }
+
+    @Test
     void aWithdrawnFetchHearsNothing() {
         var outcomes = new ArrayList<FetchOutcome>();
         var pending =

@@ -3,17 +3,13 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.Call;
 import dev.weir.log.LogSlice;
-import dev.weir.record.Compression;
-import dev.weir.record.RecordBatch;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -27,9 +23,6 @@ final class FetchPoll {
     /// Most bytes of one answer, whatever the client would take: they are in memory until it has
     /// read them.
     private static final int ANSWER_BYTES_MAX = 16 << 20;
-
-    /// The first version whose clients know zstd.
-    private static final int ZSTD_VERSION = 10;
 
     /// How far it is.
     enum Stage {
@@ -46,11 +39,14 @@ final class FetchPoll {
     private final int bytesMin;
     private final int bytesMax;
     private final LinkedHashSet<Reading> touched = new LinkedHashSet<>();
+    private final @Nullable ReplicaRedirects redirects;
     private long sentBytes;
     private boolean isTold;
     private Stage stage = Stage.READING;
     private @Nullable Future<?> timer;
 
+    /// Must be called on the connection's event loop.
+    ///
     /// @param isFull whether the answer lists partitions without news too
     /// @param sessionId told to the client; 0: none
     FetchPoll(FetchRequestData request, Call call, boolean isFull, int sessionId) {
@@ -60,6 +56,15 @@ final class FetchPoll {
         this.response = new FetchResponseData().setSessionId(sessionId);
         this.bytesMax = Math.clamp(request.maxBytes(), 1, ANSWER_BYTES_MAX);
         this.bytesMin = Math.min(bytesMax, request.minBytes());
+        this.redirects =
+                request.rackId().isEmpty()
+                        ? null
+                        : call.ofConnection(ReplicaRedirects.class, ReplicaRedirects::new);
+    }
+
+    /// The connection's earlier redirects, or `null` if the client did not send a rack.
+    @Nullable ReplicaRedirects redirects() {
+        return redirects;
     }
 
     FetchRequestData request() {
@@ -171,24 +176,7 @@ final class FetchPoll {
         if (slice.sizeBytes() == 0) {
             return 0;
         }
-        var batches = slice.buffer();
-        if (call.version() < ZSTD_VERSION && hasZstd(batches)) {
-            reading.place().setErrorCode(Errors.UNSUPPORTED_COMPRESSION_TYPE.code());
-            return 0;
-        }
-        reading.place().setRecords(MemoryRecords.readableRecords(batches));
+        reading.place().setRecords(MemoryRecords.readableRecords(slice.buffer()));
         return slice.sizeBytes();
-    }
-
-    private static boolean hasZstd(ByteBuffer batches) {
-        int at = 0;
-        while (at < batches.limit()) {
-            var batch = RecordBatch.at(batches, at);
-            if (batch.compression() == Compression.ZSTD) {
-                return true;
-            }
-            at += batch.sizeBytes();
-        }
-        return false;
     }
 }

@@ -112,8 +112,7 @@ final class FetchSession {
         while (!wanted.isEmpty() && leftBytes > 0) {
             var reading = wanted.removeFirst();
             now.touch(reading);
-            if (!context.sources.find(
-                    reading, now.request().rackId(), now.call(), now.response())) {
+            if (!context.sources.find(reading, now)) {
                 now.tell();
             } else if (reading.isWorthReading()) {
                 int fetch = reading.nextFetch();

@@ -9,9 +9,8 @@ import dev.weir.broker.kafka.Leaders;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.log.PartitionId;
-import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.replica.Partition;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -19,7 +18,6 @@ import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
-import java.util.Optional;
 import java.util.OptionalInt;
 
 /// Finds who is to be read.
@@ -27,17 +25,15 @@ import java.util.OptionalInt;
 /// **Threading:** any thread.
 record FetchSources(PartitionRouter router, Leaders leaders) {
 
-    /// The first versions that may name a nearer replica, and the leader in a refusal.
-    private static final int NEARER_VERSION = 11;
-
+    /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 16;
 
     /// Finds the replica of a partition.
     ///
-    /// @param rack where the client runs; empty: it did not say
-    /// @param response told of leaders that refusals name
     /// @return `false` if nothing is to be read: why, or where, is said in the partition's place
-    boolean find(Reading reading, String rack, Call call, FetchResponseData response) {
+    boolean find(Reading reading, FetchPoll poll) {
+        var call = poll.call();
+        var rack = poll.request().rackId();
         var place = reading.place();
         try {
             var name = reading.name();
@@ -51,19 +47,10 @@ record FetchSources(PartitionRouter router, Leaders leaders) {
             var refusal = LeaderEpochs.check(replica, reading.leaderEpoch(), !rack.isEmpty());
             if (refusal != Errors.NONE) {
                 place.setErrorCode(refusal.code());
-                hint(topic, place, response, call);
+                hint(topic, place, poll.response(), call);
                 return false;
             }
-            var nearer =
-                    call.version() >= NEARER_VERSION
-                                    && replica.leads()
-                                    && !leaders.node().isGateway()
-                            ? router.nearer(new PartitionId(topic.topicId(), partition), rack)
-                            : Optional.<BrokerState>empty();
-            if (nearer.isPresent()) {
-                var status = replica.status();
-                reading.bounds(status.highWatermark(), status.logStartOffset());
-                place.setPreferredReadReplica(nearer.get().nodeId());
+            if (redirect(reading, replica, poll)) {
                 return false;
             }
             reading.from(replica, !rack.isEmpty());
@@ -72,6 +59,29 @@ record FetchSources(PartitionRouter router, Leaders leaders) {
             place.setErrorCode(FetchErrors.known(KafkaErrors.of(e.error().reason())).code());
             return false;
         }
+    }
+
+    /// Names a preferred read replica in the response if one in the client's rack has the offset.
+    /// In-sync replicas have everything between the log start offset and the high watermark. Any
+    /// other offset is for the leader to answer, because only the leader reports it as out of
+    /// range.
+    private boolean redirect(Reading reading, Partition replica, FetchPoll poll) {
+        var redirects = poll.redirects();
+        if (redirects == null || !replica.leads() || leaders.node().isGateway()) {
+            return false;
+        }
+        var nearer = router.nearer(replica.id(), poll.request().rackId());
+        var status = replica.status();
+        long offset = reading.offset();
+        if (nearer.isEmpty()
+                || offset < status.logStartOffset()
+                || offset > status.highWatermark()
+                || !redirects.tryRedirect(replica.id(), offset)) {
+            return false;
+        }
+        reading.bounds(status.highWatermark(), status.logStartOffset());
+        reading.place().setPreferredReadReplica(nearer.get().nodeId());
+        return true;
     }
 
     private void hint(

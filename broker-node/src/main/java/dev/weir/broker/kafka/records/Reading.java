@@ -72,6 +72,11 @@ final class Reading {
         leaderEpoch = asked.currentLeaderEpoch();
     }
 
+    /// The offset that the client fetches from.
+    long offset() {
+        return offset;
+    }
+
     /// Leader epoch that the client knows; negative: it did not say.
     int leaderEpoch() {
         return leaderEpoch;
