@@ -10,8 +10,6 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-import java.util.function.Consumer;
-
 /// Gives producers the id that their sequences go with.
 public final class InitProducerIdHandler implements Handler<InitProducerIdRequestData> {
 
@@ -29,12 +27,9 @@ public final class InitProducerIdHandler implements Handler<InitProducerIdReques
             call.answer(refused(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
             return;
         }
-        Consumer<Answer> receiver = answer -> call.answer(answer(answer));
-        if (request.producerId() >= 0 && request.producerEpoch() >= 0) {
-            ids.nextEpoch(request.producerId(), request.producerEpoch(), receiver);
-        } else {
-            ids.fresh(receiver);
-        }
+        // As in Kafka, the id and epoch in the request only matter with a transactional id. Some
+        // clients send 0 for both, which may be the identity of another producer.
+        ids.fresh(answer -> call.answer(answer(answer)));
     }
 
     private static InitProducerIdResponseData answer(Answer answer) {
@@ -43,7 +38,7 @@ public final class InitProducerIdHandler implements Handler<InitProducerIdReques
                     new InitProducerIdResponseData()
                             .setProducerId(producerId)
                             .setProducerEpoch((short) epoch);
-            case Answer.Fenced _ -> refused(Errors.INVALID_PRODUCER_EPOCH);
+            case Answer.Fenced _ -> throw new IllegalStateException("a new producer id is fenced");
             // Clients ask again.
             case Answer.Failed _, Answer.Busy _ -> refused(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         };

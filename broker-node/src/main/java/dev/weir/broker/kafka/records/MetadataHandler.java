@@ -98,9 +98,12 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
                             : new TopicKey.ByName(name == null ? "" : name);
             return known(access.topic(image, key, call.caller(), Operation.DESCRIBE));
         } catch (ApiException e) {
+            // A request by id carries the default name "". Echoing it would make the Java client
+            // take "" for the name of the topic.
+            var unknownName = call.version() < NO_NAME_VERSION ? "" : null;
             return new MetadataResponseTopic()
                     .setErrorCode(KafkaErrors.of(e.error().reason()).code())
-                    .setName(name == null && call.version() < NO_NAME_VERSION ? "" : name)
+                    .setName(isById || name == null ? unknownName : name)
                     .setTopicId(asked.topicId());
         }
     }
