@@ -177,6 +177,7 @@ final class ProduceStream {
             case ProduceOutcome.ProducerFenced _ ->
                     new dev.weir.client.core.ProduceOutcome.Fenced(REFUSED);
             case ProduceOutcome.CorruptBatch _,
+                    ProduceOutcome.MissingKeys _,
                     ProduceOutcome.OtherEnd _,
                     ProduceOutcome.BatchTooLarge _,
                     ProduceOutcome.RecordTooLarge _,

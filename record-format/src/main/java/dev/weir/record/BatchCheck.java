@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
+import java.util.List;
+
 /// What [BatchValidator] found. All cases are ordinary: anyone may send anything.
 public sealed interface BatchCheck {
 
@@ -8,6 +10,24 @@ public sealed interface BatchCheck {
     ///
     /// @param batch view into the buffer that was checked
     record Valid(RecordBatch batch) implements BatchCheck {}
+
+    /// The batch can be appended after [RecordBatch#stampMaxTimestamp] has corrected its header.
+    /// Kafka's brokers always write this field themselves, so some producers do not set it.
+    ///
+    /// @param batch view into the buffer that was checked
+    /// @param maxTimestampMs the largest record timestamp, or -1 if all are negative
+    record WrongMaxTimestamp(RecordBatch batch, long maxTimestampMs) implements BatchCheck {}
+
+    /// Keys are required, and some records have none.
+    ///
+    /// @param count the number of records without a key, at least 1
+    /// @param indexes positions in the batch, from 0 and ascending, of the first [#INDEXES_MAX] of
+    ///   these records
+    record MissingKeys(int count, List<Integer> indexes) implements BatchCheck {
+
+        /// The maximum size of [#indexes].
+        public static final int INDEXES_MAX = 10_000;
+    }
 
     /// The bytes are not an acceptable batch.
     ///

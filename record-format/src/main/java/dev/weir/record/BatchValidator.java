@@ -10,6 +10,8 @@ import dev.weir.record.BatchCheck.UnfoldsTooFar;
 import dev.weir.record.BatchCheck.Valid;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Says whether bytes are a batch that may be appended, or that was stored. Stateless; any thread;
 /// reads absolutely, so the buffer's position and limit stay as they are.
@@ -17,6 +19,12 @@ import java.nio.ByteBuffer;
 /// What a producer sends is held to more than what was stored, because later compaction may leave
 /// gaps and empty batches.
 public final class BatchValidator {
+
+    private enum Mode {
+        APPEND,
+        KEYED_APPEND,
+        COPY
+    }
 
     private BatchValidator() {}
 
@@ -26,17 +34,25 @@ public final class BatchValidator {
     /// batches and every attribute that is not a producer's to set; no records, or a count other
     /// than `lastOffsetDelta` + 1; a negative producer id other than -1; a producer id without
     /// epoch and sequence; a transactional batch. Every record is walked, compressed ones as they
-    /// decompress: lengths and varints, offset deltas 0, 1, 2, …, the largest timestamp as the
-    /// header says, nothing behind the last record, no size above [RecordLimits]. `baseOffset` and
-    /// `leaderEpoch` are ignored: the leader stamps them.
+    /// decompress: lengths and varints, offset deltas 0, 1, 2, …, nothing behind the last record,
+    /// no size above [RecordLimits]. `baseOffset` and `leaderEpoch` are ignored: the leader stamps
+    /// them.
     ///
     /// @param buffer big-endian
     /// @param at absolute index of the first byte sent
     /// @param lengthBytes bytes sent
     /// @param maxBatchBytes largest batch taken, inclusive
+    /// @return `WrongMaxTimestamp` if the batch is valid except for that header field
     public static BatchCheck checkForAppend(
             ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes) {
-        return check(buffer, at, lengthBytes, maxBatchBytes, false);
+        return check(buffer, at, lengthBytes, maxBatchBytes, Mode.APPEND);
+    }
+
+    /// As [#checkForAppend], for a compacted topic: returns `MissingKeys` unless every record has a
+    /// key. An empty key is a key.
+    public static BatchCheck checkForKeyedAppend(
+            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes) {
+        return check(buffer, at, lengthBytes, maxBatchBytes, Mode.KEYED_APPEND);
     }
 
     /// The check of a batch that keeps its offsets: one of another log, which may lack some.
@@ -46,11 +62,12 @@ public final class BatchValidator {
     /// and its time may be the one of the broker that took it.
     public static BatchCheck checkForCopy(
             ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes) {
-        return check(buffer, at, lengthBytes, maxBatchBytes, true);
+        return check(buffer, at, lengthBytes, maxBatchBytes, Mode.COPY);
     }
 
     private static BatchCheck check(
-            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes, boolean isCopy) {
+            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes, Mode mode) {
+        boolean isCopy = mode == Mode.COPY;
         if (lengthBytes > maxBatchBytes) {
             return new TooLarge(lengthBytes, maxBatchBytes);
         }
@@ -82,7 +99,7 @@ public final class BatchValidator {
         }
         int recordBytesMax = RecordLimits.recordBytesMax(maxBatchBytes);
         try (var cursor = RecordCursor.toLookAt(batch, recordBytesMax)) {
-            return walk(batch, cursor, recordBytesMax, isCopy);
+            return walk(batch, cursor, recordBytesMax, mode);
         } catch (CorruptBatchException e) {
             return new Malformed("records", e.getMessage() + "");
         } catch (DecompressedSizeExceededException e) {
@@ -252,8 +269,12 @@ public final class BatchValidator {
     }
 
     private static BatchCheck walk(
-            RecordBatch batch, RecordCursor cursor, int recordBytesMax, boolean isCopy) {
-        long maxTimestampDelta = Long.MIN_VALUE;
+            RecordBatch batch, RecordCursor cursor, int recordBytesMax, Mode mode) {
+        boolean isCopy = mode == Mode.COPY;
+        long baseTimestampMs = batch.baseTimestampMs();
+        long maxTimestampMs = RecordBatchFormat.NO_TIMESTAMP_MS;
+        int keylessCount = 0;
+        List<Integer> keyless = mode == Mode.KEYED_APPEND ? new ArrayList<>() : List.of();
         int lastDelta = -1;
         int recordCount = batch.recordCount();
         for (int i = 0; i < recordCount; i++) {
@@ -277,20 +298,24 @@ public final class BatchValidator {
                 return new Malformed(
                         "records", "record " + i + ": offsetDelta " + cursor.offsetDelta());
             }
-            maxTimestampDelta = Math.max(maxTimestampDelta, cursor.timestampDelta());
+            maxTimestampMs = Math.max(maxTimestampMs, baseTimestampMs + cursor.timestampDelta());
+            if (mode == Mode.KEYED_APPEND && !cursor.hasKey()) {
+                keylessCount++;
+                if (keylessCount <= BatchCheck.MissingKeys.INDEXES_MAX) {
+                    keyless.add(i);
+                }
+            }
         }
         if (cursor.hasMore()) {
             return new Malformed(
                     "records", "more bytes after the last of " + recordCount + " records");
         }
+        if (keylessCount > 0) {
+            return new BatchCheck.MissingKeys(keylessCount, List.copyOf(keyless));
+        }
         if (batch.timestampType() == TimestampType.CREATE_TIME
-                && batch.baseTimestampMs() + maxTimestampDelta != batch.maxTimestampMs()) {
-            return new Malformed(
-                    "maxTimestampMs",
-                    "maxTimestampMs "
-                            + batch.maxTimestampMs()
-                            + "; the records' largest is "
-                            + (batch.baseTimestampMs() + maxTimestampDelta));
+                && maxTimestampMs != batch.maxTimestampMs()) {
+            return new BatchCheck.WrongMaxTimestamp(batch, maxTimestampMs);
         }
         return new Valid(batch);
     }

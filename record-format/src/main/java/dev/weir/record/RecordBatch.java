@@ -88,6 +88,16 @@ public final class RecordBatch {
         buffer.putInt(at + CRC_AT, RecordBatch.at(buffer, at).computeCrc());
     }
 
+    /// Writes `maxTimestampMs` and the timestamp type into the header and recomputes the CRC. The
+    /// records are not changed. The whole batch must be in the buffer, which must be writable.
+    public void stampMaxTimestamp(TimestampType type, long maxTimestampMs) {
+        int flag = type == TimestampType.LOG_APPEND_TIME ? LOG_APPEND_TIME_MASK : 0;
+        buffer.putShort(
+                at + ATTRIBUTES_AT, (short) ((attributes() & ~LOG_APPEND_TIME_MASK) | flag));
+        buffer.putLong(at + MAX_TIMESTAMP_MS_AT, maxTimestampMs);
+        buffer.putInt(at + CRC_AT, computeCrc());
+    }
+
     /// The buffer that this view looks into.
     public ByteBuffer buffer() {
         return buffer;

@@ -161,6 +161,10 @@ final class RecordCursor implements AutoCloseable {
         }
     }
 
+    boolean hasKey() {
+        return keyLength != ABSENT;
+    }
+
     @Nullable ByteBuffer key() {
         return keyLength == ABSENT ? null : buffer.slice(keyAt, keyLength);
     }

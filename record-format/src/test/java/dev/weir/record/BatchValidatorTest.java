@@ -154,9 +154,11 @@ class BatchValidatorTest {
     }
 
     @Test
-    void refusesAMaxTimestampThatNoRecordHas() {
-        assertField("maxTimestampMs", changed(b -> b.putLong(MAX_TIMESTAMP_MS_AT, Long.MAX_VALUE)));
-        assertField("maxTimestampMs", changed(b -> b.putLong(MAX_TIMESTAMP_MS_AT, -1)));
+    void reportsAMaxTimestampThatNoRecordHas() {
+        for (long wrongMs : List.of(Long.MAX_VALUE, -1L)) {
+            assertThat(check(changed(b -> b.putLong(MAX_TIMESTAMP_MS_AT, wrongMs))))
+                    .isInstanceOf(BatchCheck.WrongMaxTimestamp.class);
+        }
     }
 
     @Test
@@ -204,21 +206,21 @@ class BatchValidatorTest {
 
         assertField("records", oneLess);
         assertField("records", oneMore);
-        assertField("maxTimestampMs", anotherTime);
+        assertThat(check(anotherTime)).isInstanceOf(BatchCheck.WrongMaxTimestamp.class);
         assertThat(check(batch(codec))).isInstanceOf(Valid.class);
     }
 
     @ParameterizedTest
     @EnumSource(Compression.class)
-    void aLargestTimestampThatAProducerLeftOutIsMended(Compression codec) {
+    void stampingTheReportedMaxTimestampRestoresTheBatch(Compression codec) {
         var unset = batch(codec).putLong(MAX_TIMESTAMP_MS_AT, -1);
         fixCrc(unset);
-        MissingMaxTimestamp.mend(unset);
+        var wrong = (BatchCheck.WrongMaxTimestamp) check(unset);
+        wrong.batch().stampMaxTimestamp(TimestampType.CREATE_TIME, wrong.maxTimestampMs());
 
         assertThat(unset).isEqualTo(batch(codec));
 
         var damaged = batch(codec).putLong(MAX_TIMESTAMP_MS_AT, -1);
-        MissingMaxTimestamp.mend(damaged);
 
         assertField("crc", damaged);
     }

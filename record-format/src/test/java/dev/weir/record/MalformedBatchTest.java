@@ -22,11 +22,10 @@ class MalformedBatchTest {
     private static final int LIMIT_BYTES = 1 << 20;
 
     /// Rules that we have and Kafka has not. A reader there takes an absent length for any negative
-    /// one, trusts the header's timestamps and offset deltas, and keeps reserved attributes.
+    /// one, trusts the offset deltas, and keeps reserved attributes.
     private static final List<String> STRICTER =
             List.of(
                     "offsetDelta",
-                    "maxTimestampMs",
                     "Length -",
                     "header value length -",
                     "is a producer's to set",
@@ -124,7 +123,7 @@ class MalformedBatchTest {
             var check = check(changed);
             String kafkaRefusal = KafkaOracle.refusal(changed);
             switch (check) {
-                case Valid _ -> {
+                case Valid _, BatchCheck.WrongMaxTimestamp _ -> {
                     accepted++;
                     assertThat(kafkaRefusal).as("seed %d: Kafka", seed).isNull();
                     assertThat(TestRecord.readAll(RecordBatch.at(changed, 0)))

@@ -18,6 +18,8 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.ThreeNodes;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
 
 import io.grpc.StatusRuntimeException;
 
@@ -27,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -65,9 +70,33 @@ class DeleteRecordsTest {
                                 .putConfigs("cleanup.policy", policy)
                                 .build());
         var topic = ApiClient.topic(name);
-        client(1).append(topic, batch("a", "b", "c"));
-        client(1).append(topic, batch("d", "e"));
+        client(1).append(topic, keyed("a", "b", "c"));
+        client(1).append(topic, keyed("d", "e"));
         return topic;
+    }
+
+    private static ByteBuffer keyed(String... values) {
+        var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
+        for (var value : values) {
+            var bytes = value.getBytes(StandardCharsets.UTF_8);
+            assertThat(builder.tryAppend(System.currentTimeMillis(), bytes, bytes, List.of()))
+                    .isTrue();
+        }
+        return builder.build();
+    }
+
+    @Test
+    void compactedTopicRejectsRecordWithoutKeyThroughEveryNode() {
+        var topic = filled("keyless", "compact");
+
+        for (int node = 1; node <= 3; node++) {
+            var through = client(node);
+            var refusal = refusal(() -> through.append(topic, batch("no key")));
+
+            assertThat(refusal.reason()).isEqualTo(ErrorReason.INVALID_RECORD);
+            assertThat(refusal.status().getMessage())
+                    .contains("keyless-0", "requires a key", "index 0");
+        }
     }
 
     private static RecordsToDelete before(TopicRef topic, StartPosition.Builder before) {
@@ -146,7 +175,7 @@ class DeleteRecordsTest {
 
         var byTime = delete(1, before(topic, StartPosition.newBuilder().setTimestampMs(first)));
         var all = delete(1, before(topic, StartPosition.newBuilder().setLatest(true)));
-        client(1).append(topic, batch("f"));
+        client(1).append(topic, keyed("f"));
         var allByOffset = delete(1, before(topic, -1));
 
         assertThat(byTime.getLogStartOffset()).isZero();

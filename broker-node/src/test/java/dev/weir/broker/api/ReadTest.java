@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.Compression;
+import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.Header;
 import dev.weir.api.v1.ListOffsetsRequest;
 import dev.weir.api.v1.NewRecord;
@@ -170,6 +171,21 @@ class ReadTest {
                                         .addRecords(NewRecord.getDefaultInstance())
                                         .setCompressionValue(9)))
                 .isEqualTo(ErrorReason.INVALID_REQUEST);
+    }
+
+    @Test
+    void compactedTopicRejectsStructuredRecordWithoutKey() {
+        client.admin()
+                .createTopic(
+                        CreateTopicRequest.newBuilder()
+                                .setName("keys-required")
+                                .setPartitions(1)
+                                .putConfigs("cleanup.policy", "compact")
+                                .build());
+        var keyless = RecordSet.newBuilder().addRecords(NewRecord.getDefaultInstance());
+
+        assertThat(reasonOf(ApiClient.topic("keys-required"), keyless))
+                .isEqualTo(ErrorReason.INVALID_RECORD);
     }
 
     @Test

@@ -213,6 +213,26 @@ class MigrationTest {
     }
 
     @Test
+    void copiesRecordsWithoutKeyThatPredateCompaction() {
+        there.admin().createTopic(new NewTopic("keyless", 1, 1, Map.of()), false);
+        var config = Map.<String, Object>of("bootstrap.servers", address(thereNode));
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>("keyless", "v"));
+        }
+        var compact = new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of());
+        there.admin().alterTopic("keyless", compact, false);
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("keyless"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.compare().equal()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void compactedTopicsAreEqualWhenTheNewestRecordsAre() {
         var compacted = Map.of("cleanup.policy", "compact");
         there.admin().createTopic(new NewTopic("latest", 1, 1, compacted), false);

@@ -35,6 +35,11 @@ public enum ErrorReason {
                     + " clock, or more than `message.timestamp.before.max.ms` behind it; or one of"
                     + " structured records is negative.",
             "Set the sender's clock, or leave the timestamp out."),
+    INVALID_RECORD(
+            Retry.NO,
+            "A record without a key was sent to a compacted topic. No record of its batch was"
+                    + " stored.",
+            "Set a key on every record, or use a topic with `cleanup.policy=delete`."),
     CORRUPT_BATCH(
             Retry.NO,
             "The bytes of a record batch contradict themselves: CRC, length, record count, offsets,"

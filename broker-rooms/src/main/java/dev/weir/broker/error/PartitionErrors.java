@@ -41,6 +41,16 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                     ErrorReason.CORRUPT_BATCH,
                                     "batch for %s refused: " + field + ": " + reason)
                             .violating("record_batch." + field, reason);
+            case ProduceOutcome.MissingKeys(var count, var indexes) ->
+                    error(
+                                    ErrorReason.INVALID_RECORD,
+                                    "batch for %s rejected: a compacted topic requires a key in"
+                                            + " every record, but "
+                                            + count
+                                            + " record(s) have none, the first at index "
+                                            + indexes.getFirst()
+                                            + "; set a key, or use cleanup.policy=delete")
+                            .violating("record_batch.records", "every record must have a key");
             case ProduceOutcome.BatchTooLarge(var size, var limit) -> tooLarge(size, limit);
             case ProduceOutcome.RecordTooLarge(var record, var size, var limit) ->
                     error(

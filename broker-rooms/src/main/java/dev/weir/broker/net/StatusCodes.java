@@ -20,6 +20,7 @@ public final class StatusCodes {
                     INVALID_REPLICATION_FACTOR,
                     INVALID_PARTITION_COUNT,
                     INVALID_TIMESTAMP,
+                    INVALID_RECORD,
                     CORRUPT_BATCH,
                     DECOMPRESSED_SIZE_EXCEEDED ->
                     Status.Code.INVALID_ARGUMENT;

@@ -4,6 +4,8 @@ package dev.weir.broker.produce;
 import dev.weir.broker.error.ApiError;
 import dev.weir.replica.core.Receipt;
 
+import java.util.List;
+
 /// Hears of one batch.
 ///
 /// **Threading:** any thread. Must not block.
@@ -14,6 +16,12 @@ public interface BatchListener {
 
     /// It is stored, here or on another node.
     void stored(Receipt receipt);
+
+    /// Reports which records caused the rejection that [#refused] reports next. Not called for a
+    /// batch that was forwarded to another node.
+    ///
+    /// @param indexes positions in the batch, from 0; at most 10,000
+    default void keysMissing(List<Integer> indexes) {}
 
     /// It was refused; what the error does not say otherwise was not stored.
     void refused(ApiError error);

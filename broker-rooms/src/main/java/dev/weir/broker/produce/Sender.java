@@ -230,6 +230,10 @@ public final class Sender implements AutoCloseable {
                     forward.forward(id, forwarded(unread), true);
                     forward.localEnded(id);
                 }
+                case ProduceOutcome.MissingKeys(_, var indexes) -> {
+                    listener.keysMissing(indexes);
+                    listener.refused(errors().of(outcome));
+                }
                 default -> listener.refused(errors().of(outcome));
             }
         }

@@ -142,7 +142,11 @@ final class SegmentInspection {
                     "a batch of " + size + " bytes, above " + limit;
             case BatchCheck.Valid(var batch) -> batch.toString();
             // Of what producers send; a stored batch's records are not looked at.
-            case BatchCheck.RecordTooLarge _, BatchCheck.UnfoldsTooFar _ -> check.toString();
+            case BatchCheck.RecordTooLarge _,
+                    BatchCheck.UnfoldsTooFar _,
+                    BatchCheck.WrongMaxTimestamp _,
+                    BatchCheck.MissingKeys _ ->
+                    check.toString();
         };
     }
 

@@ -105,7 +105,7 @@ public final class ConfigKeys {
                     EVERYWHERE,
                     "`delete`: whole segments are removed by `retention.ms` and `retention.bytes`;"
                             + " `compact`: of the records of a key only the last one is kept; or"
-                            + " both. Records without a key are not compacted.");
+                            + " both. A compacted topic rejects records without a key.");
 
     /// How long deletions are seen.
     public static final ConfigKey DELETE_RETENTION_MS =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import java.util.List;
+
 /// The answer to one produce. Every case but `Accepted` means that this attempt appended nothing,
 /// unless the case says otherwise.
 public sealed interface ProduceOutcome {
@@ -23,6 +25,12 @@ public sealed interface ProduceOutcome {
     /// @param field the field at fault, or `batch`
     /// @param reason fit for the sender
     record CorruptBatch(String field, String reason) implements ProduceOutcome {}
+
+    /// INVALID_RECORD: the topic is compacted, and records of the batch have no key.
+    ///
+    /// @param count the number of such records
+    /// @param indexes positions of the first ones in the batch, from 0; never empty
+    record MissingKeys(int count, List<Integer> indexes) implements ProduceOutcome {}
 
     /// MESSAGE_TOO_LARGE.
     record BatchTooLarge(int sizeBytes, int limitBytes) implements ProduceOutcome {}

@@ -9,6 +9,7 @@ import dev.weir.log.recovery.LogScrub;
 import dev.weir.record.BatchCheck;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
+import dev.weir.record.TimestampType;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.ListOffsetsListener;
@@ -62,6 +63,9 @@ public final class LocalPartition implements Partition {
     /// Of the newest image: batches are checked before their turn.
     private volatile int batchBytesMax;
 
+    /// Whether the topic is compacted according to the newest image.
+    private volatile boolean requiresKeys;
+
     private final OtherCopies copies;
 
     /// @param log open and recovered; the partition's own from now on
@@ -107,13 +111,14 @@ public final class LocalPartition implements Partition {
     @Override
     public void produce(ProduceCommand command, ProduceListener listener) {
         var queued = new QueuedProduce(command, listener);
-        var batch = command.batch();
-        int at = batch.position();
-        int bytes = batch.remaining();
-        switch (command.keepsOffsets()
-                ? BatchValidator.checkForCopy(batch, at, bytes, batchBytesMax)
-                : BatchValidator.checkForAppend(batch, at, bytes, batchBytesMax)) {
+        switch (check(command)) {
             case BatchCheck.Valid(RecordBatch valid) -> enqueue(command, queued, valid);
+            case BatchCheck.WrongMaxTimestamp(RecordBatch batch, long maxTimestampMs) -> {
+                batch.stampMaxTimestamp(TimestampType.CREATE_TIME, maxTimestampMs);
+                enqueue(command, queued, batch);
+            }
+            case BatchCheck.MissingKeys(int count, List<Integer> indexes) ->
+                    queued.answer(new ProduceOutcome.MissingKeys(count, indexes));
             case BatchCheck.Malformed(String field, String reason) ->
                     queued.answer(new ProduceOutcome.CorruptBatch(field, reason));
             case BatchCheck.TooLarge(int sizeBytes, int limitBytes) ->
@@ -123,6 +128,19 @@ public final class LocalPartition implements Partition {
             case BatchCheck.UnfoldsTooFar(int compressedBytes, long limitBytes) ->
                     queued.answer(new ProduceOutcome.UnfoldsTooFar(compressedBytes, limitBytes));
         }
+    }
+
+    private BatchCheck check(ProduceCommand command) {
+        var batch = command.batch();
+        int at = batch.position();
+        int bytes = batch.remaining();
+        // A copy may contain records without a key from before its topic was compacted.
+        if (command.keepsOffsets()) {
+            return BatchValidator.checkForCopy(batch, at, bytes, batchBytesMax);
+        }
+        return requiresKeys
+                ? BatchValidator.checkForKeyedAppend(batch, at, bytes, batchBytesMax)
+                : BatchValidator.checkForAppend(batch, at, bytes, batchBytesMax);
     }
 
     private void enqueue(ProduceCommand command, QueuedProduce queued, RecordBatch batch) {
@@ -271,6 +289,7 @@ public final class LocalPartition implements Partition {
     private PartitionTask following(
             Assignment assignment, PartitionConfig config, LogConfig logConfig) {
         batchBytesMax = Math.min(services.batchBytesMax(), config.batchBytesMax());
+        requiresKeys = logConfig.compaction().isOn();
         return new PartitionTask.Follow(
                 logConfig, new ReplicaEvent.ImageChanged(assignment, config));
     }

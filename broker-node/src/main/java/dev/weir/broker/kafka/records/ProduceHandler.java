@@ -18,7 +18,6 @@ import dev.weir.broker.produce.Senders;
 import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.Compression;
-import dev.weir.record.MissingMaxTimestamp;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Receipt;
@@ -29,6 +28,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,6 +50,9 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
     private static final int ZSTD_VERSION = 7;
 
     private static final int LEADER_HINT_VERSION = 10;
+
+    /// Limits the record errors of one response, each of which is larger than a small record.
+    private static final int RECORD_ERRORS_MAX = 10_000;
 
     private final Senders senders;
     private final Leaders leaders;
@@ -154,6 +158,8 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         /// Batches whose bytes are still needed.
         private final AtomicInteger unread = new AtomicInteger();
 
+        private final AtomicInteger recordErrors = new AtomicInteger();
+
         private volatile boolean isRefused;
 
         Answer(Call call, boolean isSilent) {
@@ -227,7 +233,6 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         void append(Sender sender, Sender.Terms terms) {
             var found = sender.topic(key(named));
             topic = found;
-            MissingMaxTimestamp.mend(bytes);
             sender.append(found, place.index(), bytes, terms, this);
         }
 
@@ -242,6 +247,26 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         public void stored(Receipt receipt) {
             place.setBaseOffset(receipt.baseOffset());
             end(Errors.NONE);
+        }
+
+        /// Lists the offending records (KIP-467), so that clients can tell them from the others.
+        @Override
+        public void keysMissing(List<Integer> indexes) {
+            var message =
+                    "Compacted topic cannot accept message without key in topic partition "
+                            + named.name()
+                            + "-"
+                            + place.index();
+            for (int index : indexes) {
+                if (answer.recordErrors.incrementAndGet() > RECORD_ERRORS_MAX) {
+                    return;
+                }
+                place.recordErrors()
+                        .add(
+                                new BatchIndexAndErrorMessage()
+                                        .setBatchIndex(index)
+                                        .setBatchIndexErrorMessage(message));
+            }
         }
 
         @Override
@@ -269,6 +294,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
             }
             place.setErrorCode(error.code());
             if (error != Errors.NONE) {
+                place.setBaseOffset(-1);
                 answer.isRefused = true;
             }
             bytesReleased();

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestNode;
+import dev.weir.client.NewTopic;
+import dev.weir.client.WeirClient;
+import dev.weir.kafka.Api;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
+import dev.weir.record.RecordBatchFormat;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
+
+/// Checks individual response fields of the record APIs against the values that Kafka returns.
+class KafkaRecordSemanticsTest {
+
+    private static final Map<String, String> COMPACTED = Map.of("cleanup.policy", "compact");
+    private static final byte[] BYTES = new byte[100];
+    private static final AtomicInteger TOPICS = new AtomicInteger();
+
+    @TempDir private static Path directory;
+
+    private static TestNode node;
+    private static WeirClient weir;
+    private static RawClient client;
+
+    @BeforeAll
+    static void start() {
+        node = TestNode.start(directory, Map.of());
+        weir = WeirClient.connect("127.0.0.1:" + node.node().port());
+        client = new RawClient(node.node().port());
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        weir.close();
+        node.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {12, 13})
+    void metadataForUnknownTopicIdHasNullName(int version) {
+        var id = Uuid.randomUuid();
+        var request =
+                new MetadataRequestData()
+                        .setTopics(List.of(new MetadataRequestTopic().setTopicId(id)));
+
+        var response = client.ask(Api.METADATA, version, request, new MetadataResponseData());
+
+        var topic = response.topics().iterator().next();
+        assertThat(topic.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
+        assertThat(topic.topicId()).isEqualTo(id);
+        assertThat(topic.name()).isNull();
+    }
+
+    @Test
+    void initProducerIdWithoutTransactionalIdIgnoresTheIdInTheRequest() {
+        var owner = initProducerId(-1, -1);
+
+        var second = initProducerId(owner.producerId(), 0);
+        var third = initProducerId(owner.producerId(), 0);
+
+        var all = List.of(owner, second, third);
+        assertThat(all).allMatch(given -> given.errorCode() == 0 && given.producerEpoch() == 0);
+        assertThat(all).extracting(InitProducerIdResponseData::producerId).doesNotHaveDuplicates();
+    }
+
+    /// librdkafka writes 0 into the header of a batch whose timestamps are all negative.
+    @ParameterizedTest
+    @CsvSource({"-1, 0, -1", "-5, 0, -1", "1000, 5000, 1000", "1000, 9223372036854775807, 1000"})
+    void produceCorrectsMaxTimestamp(long timestampMs, long sentMaxMs, long storedMaxMs) {
+        var topic = topic(Map.of());
+        var batch = RecordRequests.batch(Compression.NONE, "value");
+        batch.putLong(RecordBatchFormat.BASE_TIMESTAMP_MS_AT, timestampMs);
+        batch.putLong(RecordBatchFormat.MAX_TIMESTAMP_MS_AT, sentMaxMs);
+
+        assertThat(produce(topic, RecordRequests.sealed(batch)).errorCode()).isZero();
+
+        var stored = fetch(topic, 0).batches().iterator().next();
+        stored.ensureValid();
+        assertThat(stored.maxTimestamp()).isEqualTo(storedMaxMs);
+        assertThat(stored.iterator().next().timestamp()).isEqualTo(timestampMs);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Compression.class)
+    void compactedTopicRejectsBatchAndListsRecordsWithoutKey(Compression codec) {
+        var topic = topic(COMPACTED);
+
+        var rejected = produce(topic, batch(codec, 25, i -> i % 10 != 0));
+
+        assertThat(rejected.errorCode()).isEqualTo(Errors.INVALID_RECORD.code());
+        assertThat(rejected.baseOffset()).isEqualTo(-1);
+        assertThat(rejected.recordErrors())
+                .extracting(BatchIndexAndErrorMessage::batchIndex)
+                .containsExactly(0, 10, 20);
+        var accepted = produce(topic, batch(codec, 25, _ -> true));
+        assertThat(accepted.errorCode()).isZero();
+        assertThat(accepted.baseOffset()).isZero();
+    }
+
+    @Test
+    void recordErrorsOfOneResponseAreBounded() {
+        var topic = topic(COMPACTED);
+        var request =
+                RecordRequests.produce(-1, topic, 0, batch(Compression.LZ4, 7_000, _ -> false));
+        var data = request.topicData().iterator().next();
+        var partition = data.partitionData().getFirst();
+        data.setPartitionData(List.of(partition, partition.duplicate().setIndex(1)));
+
+        var response = client.ask(Api.PRODUCE, 9, request, new ProduceResponseData());
+
+        assertThat(response.responses().iterator().next().partitionResponses())
+                .allMatch(result -> result.errorCode() == Errors.INVALID_RECORD.code())
+                .extracting(result -> result.recordErrors().size())
+                .containsExactly(7_000, 3_000);
+    }
+
+    private static String topic(Map<String, String> configs) {
+        var name = "topic-" + TOPICS.incrementAndGet();
+        weir.admin().createTopic(new NewTopic(name, 2, 1, configs), false);
+        return name;
+    }
+
+    private static ByteBuffer batch(Compression codec, int count, IntPredicate hasKey) {
+        var builder = new RecordBatchBuilder(codec, 1 << 20);
+        for (int i = 0; i < count; i++) {
+            // An empty key is a key.
+            var key = hasKey.test(i) ? new byte[0] : null;
+            assertThat(builder.tryAppend(1_000 + i, key, BYTES, List.of())).isTrue();
+        }
+        return builder.build();
+    }
+
+    private static InitProducerIdResponseData initProducerId(long producerId, int epoch) {
+        var request =
+                new InitProducerIdRequestData()
+                        .setTransactionalId(null)
+                        .setProducerId(producerId)
+                        .setProducerEpoch((short) epoch);
+        return client.ask(Api.INIT_PRODUCER_ID, 4, request, new InitProducerIdResponseData());
+    }
+
+    private static PartitionProduceResponse produce(String topic, ByteBuffer batch) {
+        return produce(-1, topic, batch);
+    }
+
+    private static PartitionProduceResponse produce(int acks, String topic, ByteBuffer batch) {
+        var request = RecordRequests.produce(acks, topic, 0, batch);
+        var response = client.ask(Api.PRODUCE, 9, request, new ProduceResponseData());
+        return response.responses().iterator().next().partitionResponses().getFirst();
+    }
+
+    private static MemoryRecords fetch(String topic, long offset) {
+        var request = RecordRequests.fetch(topic, 0, offset);
+        var response = client.ask(Api.FETCH, 12, request, new FetchResponseData());
+        return (MemoryRecords) response.responses().getFirst().partitions().getFirst().records();
+    }
+}
