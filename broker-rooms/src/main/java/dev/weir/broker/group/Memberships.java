@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -121,11 +122,18 @@ public final class Memberships {
     /// A heartbeat of a member whose partitions the coordinator assigns.
     ///
     /// @param beat made for the call's number
-    /// @return fails with an [ApiException]
-    public CompletionStage<GroupEffect.BeatAnswered> beat(
+    /// @return empty if the member must repeat the heartbeat with the partitions that it owns;
+    ///   fails with an [ApiException]
+    public CompletionStage<Optional<GroupEffect.BeatAnswered>> beat(
             String group, LongFunction<GroupEvent> beat, Caller caller) {
         require(group, Operation.READ, caller);
-        return calls.ask(group, beat, effect -> (GroupEffect.BeatAnswered) effect);
+        return calls.ask(
+                group,
+                beat,
+                effect ->
+                        effect instanceof GroupEffect.BeatAnswered answer
+                                ? Optional.of(answer)
+                                : Optional.empty());
     }
 
     /// Such a member goes.

@@ -3,14 +3,13 @@ package dev.weir.broker.kafka.groups;
 
 import dev.weir.broker.group.OwnGroups;
 import dev.weir.broker.group.core.Assignor;
-import dev.weir.broker.group.core.Grant;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.NodeView;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.name.TopicPartition;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -22,9 +21,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Predicate;
 
 /// Shows groups to whose members the cluster assigns.
 public final class ConsumerGroupDescribeHandler
@@ -80,11 +79,12 @@ public final class ConsumerGroupDescribeHandler
                 .setAssignorName(group.assignor() == Assignor.RANGE ? "range" : "uniform")
                 .setMembers(
                         group.members().stream()
-                                .map(member -> member(member.state(), node.image()))
+                                .map(member -> member(member, node.image()))
                                 .toList());
     }
 
-    private static Member member(MemberState member, ClusterImage image) {
+    private static Member member(GroupSnapshot.Member seen, ClusterImage image) {
+        var member = seen.state();
         var wanted = member.subscription();
         return new Member()
                 .setMemberId(member.memberId())
@@ -95,22 +95,17 @@ public final class ConsumerGroupDescribeHandler
                 .setClientHost(member.client().host())
                 .setSubscribedTopicNames(List.copyOf(wanted.topics()))
                 .setSubscribedTopicRegex(Members.orNull(wanted.pattern()))
-                .setAssignment(assignment(member, image, _ -> true))
-                .setTargetAssignment(assignment(member, image, Grant::isAssigned))
+                .setAssignment(assignment(member.grants().keySet(), image))
+                .setTargetAssignment(assignment(seen.target(), image))
                 .setMemberType(CONSUMER);
     }
 
-    private static Assignment assignment(
-            MemberState member, ClusterImage image, Predicate<Grant> which) {
+    private static Assignment assignment(Set<TopicPartition> owned, ClusterImage image) {
         var byTopic = new TreeMap<UUID, List<Integer>>();
-        member.grants()
-                .forEach(
-                        (partition, grant) -> {
-                            if (which.test(grant)) {
-                                byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
-                                        .add(partition.partition());
-                            }
-                        });
+        for (var partition : owned) {
+            byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
+                    .add(partition.partition());
+        }
         var assignment = new Assignment();
         byTopic.forEach(
                 (topicId, partitions) ->

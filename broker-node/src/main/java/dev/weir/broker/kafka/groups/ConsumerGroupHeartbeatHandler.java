@@ -141,7 +141,20 @@ public final class ConsumerGroupHeartbeatHandler
                                                         rebalanceMs,
                                                         owned(request)),
                                         call.caller()))
-                .thenApply(ConsumerGroupHeartbeatHandler::response);
+                .thenApply(
+                        answer ->
+                                answer.map(ConsumerGroupHeartbeatHandler::response)
+                                        .orElseGet(() -> fullHeartbeatRequired(request)));
+    }
+
+    /// KIP-848 has no way to ask for a full heartbeat. After this retriable error both the Java
+    /// client and librdkafka look up the coordinator and send one.
+    private static ConsumerGroupHeartbeatResponseData fullHeartbeatRequired(
+            ConsumerGroupHeartbeatRequestData request) {
+        return refused(request, Errors.NOT_COORDINATOR)
+                .setErrorMessage(
+                        "The coordinator needs the member's owned partitions; send a full"
+                            + " heartbeat.");
     }
 
     private static SubscriptionChanges changes(ConsumerGroupHeartbeatRequestData request) {

@@ -2,16 +2,27 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 
-/// Members without streams: they ask again and again, and are told of what has changed since.
+/// Handles the members that send heartbeats instead of holding a stream (KIP-848).
 ///
-/// An answer may be lost. So a member that does not know its newest epoch is told all of it again,
-/// however often it asks.
+/// Such a member acknowledges an assignment only if it changes what the member owns. To never wait
+/// for an acknowledgement that will not come, the coordinator follows these rules:
+///
+/// - An assignment changes only in the response to a heartbeat with the current member epoch. A
+///   member with an older epoch lost a response and receives the current assignment again. It thus
+///   receives every assignment, in order, and each one differs from the one before.
+/// - Partitions that the member cannot be reading are released without an acknowledgement: those of
+///   deleted topics, and all partitions of a member that is joining or temporarily gone.
+/// - An assignment that equals the member's last report is postponed, or followed by a request for
+///   a new report: see [OwnershipReports].
 final class Beats {
 
     private final String group;
@@ -65,19 +76,72 @@ final class Beats {
         reconciliation.due();
     }
 
-    /// Whether the member says that it reads nothing any more that its newest epoch took away.
-    boolean hasLetGo(GroupEvent.Beat beat, MemberState member) {
-        return beat.epoch() == member.epoch()
-                && beat.owned().isPresent()
-                && beat.owned().get().stream()
-                        .map(partition -> member.grants().get(partition))
-                        .allMatch(grant -> grant == null || grant.isAssigned());
+    /// Releases the revoked partitions that a heartbeat no longer reports as owned. The heartbeat's
+    /// epoch must show that the member has received the revocation.
+    void acknowledge(GroupEvent.Beat beat, MemberState member, GroupTurn turn) {
+        beat.owned()
+                .ifPresent(
+                        owned ->
+                                release(
+                                        member,
+                                        (partition, grant) ->
+                                                !grant.isAssigned()
+                                                        && grant.untilEpoch() <= beat.epoch()
+                                                        && !owned.contains(partition),
+                                        turn));
+    }
+
+    /// Releases the partitions that need no acknowledgement. Call it with an up-to-date target and
+    /// before any partition is assigned in this turn.
+    void releaseUnread(ClusterImage image, GroupTurn turn) {
+        for (var beat : waiting) {
+            contents.member(beat.memberId())
+                    .ifPresent(member -> releaseUnread(member, beat.epoch() == 0, image, turn));
+        }
+        if (reconciliation.isDue()) {
+            for (var member : List.copyOf(contents.members())) {
+                if (member.client().isBeating() && !presences.of(member.memberId()).isHere()) {
+                    releaseUnread(member, true, image, turn);
+                }
+            }
+        }
+    }
+
+    private void releaseUnread(
+            MemberState member, boolean readsNothing, ClusterImage image, GroupTurn turn) {
+        var target = reconciliation.should(member);
+        release(
+                member,
+                (partition, grant) ->
+                        readsNothing
+                                ? !grant.isAssigned() || !target.contains(partition)
+                                : !grant.isAssigned()
+                                        && image.topics().topic(partition.topicId()).isEmpty(),
+                turn);
+    }
+
+    private void release(
+            MemberState member, BiPredicate<TopicPartition, Grant> isReleased, GroupTurn turn) {
+        var kept = new TreeMap<>(member.grants());
+        if (kept.entrySet().removeIf(each -> isReleased.test(each.getKey(), each.getValue()))) {
+            presences.of(member.memberId()).owesNothing();
+            turn.write(
+                    new GroupRecord.MemberSaved(group, member.with(member.epoch(), kept)),
+                    contents);
+            reconciliation.due();
+        }
     }
 
     /// A member is here, and gets its answer with the next [#answer].
     void heard(GroupEvent.Beat beat, GroupTurn turn) {
         presences.beat(beat.memberId());
         isAlive(beat.memberId(), turn);
+        var reports = presences.of(beat.memberId()).reports();
+        if (beat.epoch() == 0) {
+            reports.reported(0, Set.of());
+        } else {
+            beat.owned().ifPresent(owned -> reports.reported(beat.epoch(), owned));
+        }
         waiting.add(beat);
     }
 
@@ -88,11 +152,11 @@ final class Beats {
     }
 
     /// Answers who waits.
-    void answer(ClusterImage image, GroupTurn turn) {
+    void answer(ClusterImage image, long nowMs, GroupTurn turn) {
         for (var beat : waiting) {
             turn.say(
                     contents.member(beat.memberId())
-                            .map(member -> answer(beat, member, image, turn))
+                            .map(member -> answer(beat, member, image, nowMs, turn))
                             .orElseGet(
                                     () ->
                                             new GroupEffect.CallAnswered(
@@ -103,7 +167,26 @@ final class Beats {
     }
 
     private GroupEffect answer(
-            GroupEvent.Beat beat, MemberState member, ClusterImage image, GroupTurn turn) {
+            GroupEvent.Beat beat,
+            MemberState current,
+            ClusterImage image,
+            long nowMs,
+            GroupTurn turn) {
+        var presence = presences.of(current.memberId());
+        var reports = presence.reports();
+        boolean isUpToDate = beat.epoch() == current.epoch();
+        if (isUpToDate && beat.owned().isEmpty() && reports.requestsReport(current)) {
+            return new GroupEffect.OwnershipRequested(beat.call());
+        }
+        long limitMs = nowMs + settings.beatSessionMs();
+        var member =
+                isUpToDate || beat.epoch() == 0
+                        ? reconciliation
+                                .moved(current)
+                                .filter(next -> !reports.postpones(current, next, nowMs, limitMs))
+                                .orElse(current)
+                        : current;
+        Reconciliation.startRevocationTimeout(member, presence, turn);
         boolean isNews = beat.epoch() != member.epoch();
         if (isNews) {
             // Written down although it may be nothing new: a coordinator that was replaced and does

@@ -71,6 +71,6 @@ record ClassicView(ClassicSnapshot group, ClusterImage image) {
                         member.rebalanceTimeoutMs(),
                         member.generation(),
                         grants);
-        return new GroupSnapshot.Member(state, true, seen.removedAtMs());
+        return new GroupSnapshot.Member(state, true, seen.removedAtMs(), state.assigned());
     }
 }

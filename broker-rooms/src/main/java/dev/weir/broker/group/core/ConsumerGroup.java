@@ -104,6 +104,7 @@ final class ConsumerGroup {
             case GroupEvent.Parted(long call, var memberId, boolean isComingBack) -> {
                 if (isComingBack && contents.member(memberId).isPresent()) {
                     presences.of(memberId).away(time.nowMs() + settings.beatSessionMs());
+                    reconciliation.due();
                 } else if (contents.member(memberId).isPresent()) {
                     remove(memberId, turn);
                 }
@@ -218,8 +219,8 @@ final class ConsumerGroup {
                     var now = contents.member(beat.memberId()).orElseThrow();
                     if (beat.epoch() == 0) {
                         beats.beginAnew(now, turn);
-                    } else if (beats.hasLetGo(beat, now)) {
-                        letGo(now, beat.epoch(), turn);
+                    } else {
+                        beats.acknowledge(beat, now, turn);
                     }
                 });
         beats.heard(beat, turn);
@@ -323,7 +324,10 @@ final class ConsumerGroup {
                         member -> {
                             var presence = presences.of(member.memberId());
                             return new GroupSnapshot.Member(
-                                    member, presence.isHere(), presence.removedAtMs());
+                                    member,
+                                    presence.isHere(),
+                                    presence.removedAtMs(),
+                                    reconciliation.should(member));
                         })
                 .toList();
     }
@@ -363,13 +367,15 @@ final class ConsumerGroup {
     ///
     /// @param image at least as new as every topic that the group's records name, so what it lacks
     ///   is deleted
-    void settle(ClusterImage image, GroupTurn turn) {
+    void settle(ClusterImage image, GroupTime time, GroupTurn turn) {
         sights.look(image, turn);
+        reconciliation.updateTarget(image);
+        beats.releaseUnread(image, turn);
         if (reconciliation.isDue()) {
             forgetDeletedTopics(image, turn);
             reconciliation.step(image, presences, turn);
         }
-        beats.answer(image, turn);
+        beats.answer(image, time.nowMs(), turn);
     }
 
     /// Not only when the topic goes: its readers commit once more before they let go.

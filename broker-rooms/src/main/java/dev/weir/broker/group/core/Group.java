@@ -288,7 +288,7 @@ final class Group {
     ///
     /// @param image at least as new as every topic that the group's records name, so what it lacks
     ///   is deleted
-    void settle(ClusterImage image, GroupTurn turn) {
-        consumers.settle(image, turn);
+    void settle(ClusterImage image, GroupTime time, GroupTurn turn) {
+        consumers.settle(image, time, turn);
     }
 }

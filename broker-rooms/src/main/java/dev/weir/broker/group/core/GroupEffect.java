@@ -63,6 +63,9 @@ public sealed interface GroupEffect {
             Optional<List<Given>> partitions)
             implements Answer {}
 
+    /// The heartbeat was accepted, but the member must repeat it with the partitions that it owns.
+    record OwnershipRequested(long to) implements Answer {}
+
     /// What a classic group answers.
     record ClassicAnswered(long to, ClassicAnswer answer) implements Answer {}
 

@@ -139,7 +139,7 @@ public final class GroupShard {
         }
         for (var name : unsettled) {
             var group = group(name);
-            group.settle(image, next);
+            group.settle(image, time, next);
             if (group.isVoid()) {
                 groups.remove(name);
             }

@@ -38,7 +38,17 @@ public record GroupSnapshot(
     /// @param isConnected whether its stream is open
     /// @param removedAtMs monotonic: when it is removed, unless it comes back, or lets go of what
     ///   it has to, before; [Long#MAX_VALUE] if nothing is expected of it
-    public record Member(MemberState state, boolean isConnected, long removedAtMs) {}
+    /// @param target the partitions that it owns once the group is stable
+    public record Member(
+            MemberState state,
+            boolean isConnected,
+            long removedAtMs,
+            SortedSet<TopicPartition> target) {
+        /// Returns whether the member still has to release or receive partitions.
+        boolean isReconciling() {
+            return state.isLettingGo() || !state.assigned().equals(target);
+        }
+    }
 
     /// Copies what could change.
     public GroupSnapshot {
@@ -75,6 +85,6 @@ public record GroupSnapshot(
     public boolean isReconciling() {
         return classic.state() == ClassicState.GATHERING
                 || classic.state() == ClassicState.ASSIGNING
-                || members.stream().anyMatch(member -> member.state().isLettingGo());
+                || members.stream().anyMatch(Member::isReconciling);
     }
 }

@@ -26,11 +26,17 @@ final class Presence {
         }
     }
 
+    private final OwnershipReports reports = new OwnershipReports();
     private long stream = NO_STREAM;
     private long awayUntilMs = NEVER;
     private @Nullable Debt debt;
     private boolean isToBeTold;
     private boolean isBeating;
+
+    /// The reports of a heartbeat member.
+    OwnershipReports reports() {
+        return reports;
+    }
 
     boolean isConnected() {
         return stream != NO_STREAM;

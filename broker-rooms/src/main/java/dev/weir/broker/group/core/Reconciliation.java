@@ -52,23 +52,25 @@ final class Reconciliation {
         return subscribed;
     }
 
-    /// Gives each member what it should have and nobody has, and takes back what others should
-    /// have. Members to whom nothing happens hear nothing.
-    void step(ClusterImage image, Presences presences, GroupTurn turn) {
-        isDue = false;
+    /// Computes the target assignment if members, subscriptions or topics have changed.
+    void updateTarget(ClusterImage image) {
         if (isTargetStale) {
             target = Assignments.of(image, contents.members());
             isTargetStale = false;
         }
+    }
+
+    /// Assigns free partitions to the members with a stream, and revokes those that the target
+    /// gives to others. Only members whose assignment changes are notified. Heartbeat members are
+    /// reconciled by [Beats] when they send a heartbeat.
+    void step(ClusterImage image, Presences presences, GroupTurn turn) {
+        isDue = false;
         for (var member : List.copyOf(contents.members())) {
             var presence = presences.of(member.memberId());
-            var moved = moved(member);
+            var moved = member.client().isBeating() ? Optional.<MemberState>empty() : moved(member);
             moved.ifPresent(next -> turn.give(new GroupRecord.MemberSaved(group, next), contents));
             var now = moved.orElse(member);
-            if (now.isLettingGo()) {
-                presence.owes(now.rebalanceTimeoutMs())
-                        .ifPresent(debt -> turn.whenSaid(debt::told));
-            }
+            startRevocationTimeout(now, presence, turn);
             boolean isNews = presence.isNewlyConnected() || moved.isPresent();
             if (isNews && presence.isConnected()) {
                 turn.say(assignment(now, presence.stream(), image));
@@ -76,8 +78,15 @@ final class Reconciliation {
         }
     }
 
+    /// Starts the rebalance timeout of a member with revoked partitions, unless it is running.
+    static void startRevocationTimeout(MemberState member, Presence presence, GroupTurn turn) {
+        if (member.isLettingGo()) {
+            presence.owes(member.rebalanceTimeoutMs()).ifPresent(debt -> turn.whenSaid(debt::told));
+        }
+    }
+
     /// The member with what it should have, as far as that is free; empty if it has it.
-    private Optional<MemberState> moved(MemberState member) {
+    Optional<MemberState> moved(MemberState member) {
         var should = should(member);
         if (member.epoch() > 0 && member.assigned().equals(should)) {
             return Optional.empty();
@@ -98,7 +107,8 @@ final class Reconciliation {
         return isSame ? Optional.empty() : Optional.of(member.with(epoch, grants));
     }
 
-    private SortedSet<TopicPartition> should(MemberState member) {
+    /// The member's target assignment.
+    SortedSet<TopicPartition> should(MemberState member) {
         return target.getOrDefault(member.memberId(), Collections.emptySortedSet());
     }
 

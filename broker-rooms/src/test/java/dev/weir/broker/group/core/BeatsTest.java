@@ -62,7 +62,7 @@ class BeatsTest {
         assertThat(partitions(groups.beat("b", 0, List.of(), "t"))).isEmpty();
 
         groups.beat("a", 2, partitions(fewer), "t");
-        var more = groups.beat("b", 1, null, "t");
+        var more = groups.beat("b", 2, null, "t");
         assertThat(partitions(more)).hasSize(1).doesNotContainAnyElementsOf(partitions(fewer));
         assertThat(answered(more).isAwaited()).isFalse();
     }
@@ -175,5 +175,111 @@ class BeatsTest {
         assertThat(partitions(back)).hasSize(1);
         groups.ask(call -> new GroupEvent.Parted(call, "b", false));
         assertThat(partitions(groups.beat("c", 1, null, "t"))).hasSize(2);
+    }
+
+    private static final TopicPartition T0 = partition("t", 0);
+    private static final TopicPartition T1 = partition("t", 1);
+
+    /// Leaves member a with t-0 in epoch 2 and member b with t-1, both acknowledged.
+    private void shareTwoPartitions() {
+        groups.createTopic("t", 2);
+        groups.beat("a", 0, List.of(), "t");
+        groups.beat("a", 1, List.of(T0, T1), "t");
+        groups.beat("b", 0, List.of(), "t");
+        assertThat(partitions(groups.beat("a", 1, null, "t"))).containsExactly(T0);
+        groups.beat("a", 2, List.of(T0), "t");
+        assertThat(partitions(groups.beat("b", 1, null, "t"))).containsExactly(T1);
+        groups.beat("b", 2, List.of(T1), "t");
+    }
+
+    private void leave(String memberId) {
+        groups.ask(call -> new GroupEvent.Parted(call, memberId, false));
+    }
+
+    @Test
+    void restartBetweenTwoHeartbeatsOfAnotherMemberReassignsAtOnce() {
+        shareTwoPartitions();
+        leave("b");
+        assertThat(groups.snapshot().isReconciling()).isTrue();
+
+        assertThat(partitions(groups.beat("c", 0, List.of(), "t"))).containsExactly(T1);
+        assertThat(answered(groups.beat("a", 2, null, "t")).partitions()).isEmpty();
+        assertThat(groups.snapshot().isReconciling()).isFalse();
+    }
+
+    @Test
+    void lostAssignmentIsRepeatedBeforeItIsRevoked() {
+        shareTwoPartitions();
+        leave("b");
+        groups.beat("a", 2, null, "t");
+        groups.beat("c", 0, List.of(), "t");
+
+        assertThat(partitions(groups.beat("a", 2, List.of(T0), "t"))).containsExactly(T0, T1);
+        assertThat(partitions(groups.beat("a", 3, List.of(T0, T1), "t"))).containsExactly(T0);
+        groups.beat("a", 4, List.of(T0), "t");
+        assertThat(partitions(groups.beat("c", 1, null, "t"))).containsExactly(T1);
+    }
+
+    @Test
+    void revocationBackToTheLastReportWaitsForTheAcknowledgement() {
+        shareTwoPartitions();
+        leave("b");
+        assertThat(partitions(groups.beat("a", 2, null, "t"))).containsExactly(T0, T1);
+        groups.beat("c", 0, List.of(), "t");
+
+        assertThat(answered(groups.beat("a", 3, null, "t")).partitions()).isEmpty();
+        assertThat(partitions(groups.beat("a", 3, List.of(T0, T1), "t"))).containsExactly(T0);
+    }
+
+    @Test
+    void memberThatNeverTakesAPartitionIsAskedForAReportAfterOneSession() {
+        shareTwoPartitions();
+        leave("b");
+        groups.beat("a", 2, null, "t");
+        groups.beat("c", 0, List.of(), "t");
+        for (int i = 0; i < 3; i++) {
+            assertThat(answered(groups.beat("a", 3, null, "t")).partitions()).isEmpty();
+            groups.beat("c", 1, null, "t");
+            groups.pass(15_000);
+        }
+
+        assertThat(partitions(groups.beat("a", 3, null, "t"))).containsExactly(T0);
+        assertThat(groups.beat("a", 4, null, "t"))
+                .isInstanceOf(GroupEffect.OwnershipRequested.class);
+        groups.beat("a", 4, List.of(T0), "t");
+        assertThat(partitions(groups.beat("c", 1, null, "t"))).containsExactly(T1);
+    }
+
+    @Test
+    void newCoordinatorAsksOnceForTheReportThatItWaitsFor() {
+        groups.createTopic("t", 2);
+        groups.beat("a", 0, List.of(), "t");
+        groups.beat("b", 0, List.of(), "t");
+        groups.beat("a", 1, null, "t");
+        groups.failOver();
+
+        assertThat(groups.beat("a", 2, null, "t"))
+                .isInstanceOf(GroupEffect.OwnershipRequested.class);
+        assertThat(groups.beat("a", 2, null, "t")).isInstanceOf(GroupEffect.BeatAnswered.class);
+    }
+
+    @Test
+    void partitionsOfADeletedTopicNeedNoAcknowledgement() {
+        shareTwoPartitions();
+        groups.deleteTopic("t");
+        assertThat(partitions(groups.beat("a", 2, null, "t"))).isEmpty();
+        groups.beat("a", 3, null, "t");
+
+        assertThat(groups.snapshot().members().getFirst().state().grants()).isEmpty();
+    }
+
+    @Test
+    void absentStaticMemberDoesNotHoldBackPartitionsOfOthers() {
+        groups.createTopic("t", 2);
+        groups.beat("a", "one", 0, List.of(), "t");
+        groups.ask(call -> new GroupEvent.Parted(call, "a", true));
+
+        assertThat(partitions(groups.beat("c", 0, List.of(), "t"))).containsExactly(T1);
+        assertThat(partitions(groups.beat("b", "one", 0, List.of(), "t"))).containsExactly(T0);
     }
 }
