@@ -93,7 +93,8 @@ final class GroupChecker {
         var truth = truth(record.group());
         switch (record) {
             case GroupRecord.MemberSaved(_, var member) -> {
-                if (removed.contains(member.memberId())) {
+                // A heartbeat member chooses its id and may repeat its first heartbeat.
+                if (removed.contains(member.memberId()) && !member.client().isBeating()) {
                     throw new Violation("O", member.memberId() + " was removed and is back");
                 }
                 truth.members.put(member.memberId(), member);

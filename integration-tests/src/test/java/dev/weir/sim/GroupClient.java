@@ -149,6 +149,16 @@ abstract class GroupClient implements GroupStream.Client {
         engine.release(this);
     }
 
+    /// Returns whether the client considers itself a member.
+    boolean isJoined() {
+        return stream() != null;
+    }
+
+    /// Returns a member id that was never used before.
+    final String newMemberId() {
+        return idPrefix() + simulation.nextNumber();
+    }
+
     /// Of the member ids that this life of the process gets.
     private String idPrefix() {
         return profile.name() + "." + lives + ".";
@@ -167,7 +177,7 @@ abstract class GroupClient implements GroupStream.Client {
     final GroupStream join(String asMember) {
         var stream = new GroupStream(simulation, profile.group(), this, simulation.coordinator());
         simulation.streams().add(stream);
-        var newId = idPrefix() + simulation.nextNumber();
+        var newId = newMemberId();
         stream.send(
                 number ->
                         new GroupEvent.Joined(

@@ -26,6 +26,8 @@ final class GroupCounters extends Tally {
     long topicChanges;
     long outside;
     long comparisons;
+    long heartbeats;
+    long reportsRequested;
 
     @Override
     List<String> missing() {
@@ -41,6 +43,7 @@ final class GroupCounters extends Tally {
         demand(missing, "commit after the partition went", lateCommits);
         demand(missing, "forgotten offset", forgotten);
         demand(missing, "member turned away", turnedAway);
+        demand(missing, "heartbeat", heartbeats);
         return missing;
     }
 }

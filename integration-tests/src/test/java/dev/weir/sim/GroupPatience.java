@@ -44,7 +44,11 @@ final class GroupPatience {
         for (var group : groups) {
             for (var member : group.members()) {
                 var known = new Known(member.state());
-                known.mayGoAtMs = nowMs + settings.sessionMs();
+                known.mayGoAtMs =
+                        nowMs
+                                + (member.state().client().isBeating()
+                                        ? settings.beatSessionMs()
+                                        : settings.sessionMs());
                 known.owesSinceMs = isLettingGo(member.state()) ? nowMs : NEVER;
                 members.put(member.state().memberId(), known);
             }
@@ -85,6 +89,21 @@ final class GroupPatience {
                                             : settings.reconnectMs());
                 }
             }
+            case GroupEvent.Beat beat -> {
+                demandCauses(groups.get(), beat.instanceId(), nowMs);
+                var known = members.get(beat.memberId());
+                // A deposed coordinator rejects the epochs of its successor.
+                if (known != null && beat.epoch() <= known.state.epoch()) {
+                    known.mayGoAtMs = nowMs + settings.beatSessionMs();
+                }
+            }
+            case GroupEvent.Parted(_, var memberId, boolean isComingBack) -> {
+                var known = members.get(memberId);
+                if (known != null && !isComingBack) {
+                    known.hasLeft = true;
+                    demandCauses(groups.get(), "", nowMs);
+                }
+            }
             case GroupEvent.Acknowledged _,
                     GroupEvent.Committed _,
                     GroupEvent.OffsetsSet _,
@@ -92,8 +111,6 @@ final class GroupPatience {
                     GroupEvent.Deleted _,
                     GroupEvent.OffsetsAsked _,
                     GroupEvent.Progressed _,
-                    GroupEvent.Beat _,
-                    GroupEvent.Parted _,
                     GroupEvent.Classic _ -> {}
         }
     }

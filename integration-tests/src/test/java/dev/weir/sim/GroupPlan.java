@@ -10,6 +10,7 @@ import dev.weir.broker.group.core.GroupSettings;
 /// @param groups whose records share one partition
 /// @param consumers members on the real client core
 /// @param stubs members on a stub and a loop
+/// @param heartbeatMembers KIP-848 members that report only changes
 /// @param settings of the coordinators
 /// @param rebalanceMs how long a member may take to let go
 /// @param commitMs how long a consumer tries a commit
@@ -35,6 +36,7 @@ record GroupPlan(
         int groups,
         int consumers,
         int stubs,
+        int heartbeatMembers,
         GroupSettings settings,
         int rebalanceMs,
         int commitMs,
@@ -64,18 +66,23 @@ record GroupPlan(
     static final long END_MS = 36_000;
 
     static GroupPlan draw(Engine engine) {
-        int consumers = engine.pick(2, 3, 4);
+        int heartbeatMembers = engine.pick(0, 0, 1, 3);
+        int consumers = heartbeatMembers > 1 ? engine.pick(0, 1) : engine.pick(2, 3, 4);
         int stubs = engine.pick(0, 1, 2);
         return new GroupPlan(
                 3,
                 engine.pick(1, 1, 2),
                 consumers,
                 stubs,
+                heartbeatMembers,
                 new GroupSettings(
                         engine.pick(1_500, 3_000),
                         engine.pick(200, 500),
-                        consumers + stubs + engine.pick(0, 100),
-                        engine.pick(2_000, 1_000_000)),
+                        consumers + stubs + heartbeatMembers + engine.pick(0, 100),
+                        engine.pick(2_000, 1_000_000),
+                        engine.pick(1_500, 3_000),
+                        0,
+                        0),
                 engine.pick(800, 2_500),
                 engine.pick(2_000, 30_000),
                 engine.pick(4, 20, 200),

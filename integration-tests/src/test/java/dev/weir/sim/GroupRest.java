@@ -39,7 +39,7 @@ final class GroupRest {
                         .toList();
         for (var client : clients) {
             demand(client.isUp(), client, "is not up");
-            demand(client.stream() != null, client, "has no stream");
+            demand(client.isJoined(), client, "has not joined");
             demand(
                     !client.isWaitingSince(GroupPlan.END_MS - ANSWER_MS),
                     client,

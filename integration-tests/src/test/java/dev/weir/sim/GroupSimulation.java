@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /// One run of one seed of consumer groups: the real coordinator on several nodes over a model of
-/// its log, and members on the real client core and on stubs.
+/// its log, and members on the real client core, on stubs, and with KIP-848 heartbeats.
 final class GroupSimulation {
 
     static final List<String> TOPICS = List.of("a", "b", "c");
@@ -50,6 +50,9 @@ final class GroupSimulation {
             }
             for (int i = 0; i < plan.stubs(); i++) {
                 clients.add(new GroupStub(this, profile(name, "s" + i, assignor)));
+            }
+            for (int i = 0; i < plan.heartbeatMembers(); i++) {
+                clients.add(new GroupHeartbeatMember(this, profile(name, "h" + i, assignor)));
             }
         }
     }

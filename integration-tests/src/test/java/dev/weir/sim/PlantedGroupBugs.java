@@ -59,9 +59,24 @@ final class PlantedGroupBugs {
                             "turn.write(new GroupRecord.MemberSaved(name, free), contents);\n"
                                     + "            reconciliation.due();",
                             "turn.write(new GroupRecord.MemberSaved(name, free), contents);"),
+                    inGroup(
+                            "a partition is assigned and revoked between two heartbeats",
+                            "L",
+                            "Reconciliation",
+                            "var moved = member.client().isBeating() ?"
+                                + " Optional.<MemberState>empty() : moved(member);",
+                            // Uses up the request for a report, which would hide the stall.
+                            "var moved = moved(member);"
+                                + " presence.reports().requestsReport(moved.orElse(member));"),
+                    inGroup(
+                            "a partition is released while a heartbeat member reports it",
+                            "O",
+                            "Beats",
+                            "&& !owned.contains(partition)",
+                            ""),
                     inClient(
                             "a consumer acknowledges what its program still reads",
-                            "O",
+                            "O K",
                             "GroupMember",
                             "listed.containsAll(held) && ",
                             ""),
@@ -119,6 +134,12 @@ final class PlantedGroupBugs {
                             "Group",
                             "        if (isOwned) {",
                             "        if (isOwned && set.offsets().isEmpty()) {"),
+                    inGroup(
+                            "a heartbeat member is not asked for a report that it will not send",
+                            "L",
+                            "OwnershipReports",
+                            "        return isNeeded;",
+                            "        return false;"),
                     inGroup(
                             "a deleted topic's last commit stays",
                             "L",
