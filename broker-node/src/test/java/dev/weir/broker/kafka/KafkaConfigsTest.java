@@ -23,6 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.ConfigResource.Type;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -144,7 +145,7 @@ class KafkaConfigsTest {
 
         assertThat(describe(BROKER).get("log.roll.ms").value()).isEqualTo("86400000");
         assertThatThrownBy(() -> alter(BROKER, set("num.partitions", "7")))
-                .hasCauseInstanceOf(InvalidConfigurationException.class)
+                .hasCauseInstanceOf(InvalidRequestException.class)
                 .hasMessageContaining("num.partitions");
     }
 

@@ -40,10 +40,26 @@ public record EffectiveConfigs(BrokerConfig config) {
 
     private static List<ConfigValue> ofTopic(ConfigResolver resolver, UUID topicId, int replicas) {
         var values = values(Level.TOPIC, key -> resolver.forTopic(key, topicId, replicas));
+        values.replaceAll(value -> withNumericDefault(value, replicas));
         resolver.configs()
                 .of(new ConfigScope.Topic(topicId))
                 .forEach((name, value) -> addKept(values, name, value, Source.TOPIC));
         return values;
+    }
+
+    /// Replaces the formula that is the default of `min.insync.replicas` by its result.
+    private static ConfigValue withNumericDefault(ConfigValue value, int replicationFactor) {
+        if (!value.name().equals(ConfigKeys.MIN_INSYNC_REPLICAS.name())) {
+            return value;
+        }
+        var majority = Integer.toString(TopicRules.defaultMinInsync(replicationFactor));
+        return new ConfigValue(
+                value.name(),
+                value.source() == Source.DEFAULT ? majority : value.value(),
+                value.source(),
+                majority,
+                value.description(),
+                value.isDynamic());
     }
 
     private static void addKept(
@@ -81,22 +97,36 @@ public record EffectiveConfigs(BrokerConfig config) {
     boolean deletes(ClusterImage image, TopicImage topic) {
         var policy =
                 resolver(image).forTopic(ConfigKeys.CLEANUP_POLICY, topic.topicId(), 1).value();
-        return List.of(policy.split(",")).contains(ConfigKeys.DELETE);
+        return !policy.equals(ConfigKeys.COMPACT);
     }
 
     /// Every key that the cluster can set for all.
     List<ConfigValue> ofCluster(ClusterImage image) {
         var resolver = resolver(image);
-        return values(Level.CLUSTER, resolver::forCluster);
+        var values = values(Level.CLUSTER, resolver::forCluster);
+        image.configs()
+                .of(new ConfigScope.Cluster())
+                .forEach((name, value) -> addKept(values, name, value, Source.CLUSTER));
+        return values;
     }
 
     /// Every key that applies to a broker; of this node also what only its file can say.
     List<ConfigValue> ofBroker(ClusterImage image, int nodeId) {
         var resolver = resolver(image, nodeId);
         var values = values(Level.BROKER, resolver::forBroker);
-        image.configs()
-                .of(new ConfigScope.Broker(nodeId))
-                .forEach((name, value) -> addKept(values, name, value, Source.BROKER));
+        var minInsync = ConfigKeys.MIN_INSYNC_REPLICAS;
+        int replicationFactor =
+                configuredReplicationFactor()
+                        .orElseGet(() -> TopicRules.defaultReplicationFactor(image.brokers()));
+        values.add(
+                withNumericDefault(
+                        value(minInsync, resolver.forCluster(minInsync)), replicationFactor));
+        for (var key : ConfigKeys.kept()) {
+            var resolved = resolver.forBroker(key);
+            if (resolved.source() != Source.DEFAULT) {
+                values.add(value(key, resolved));
+            }
+        }
         if (nodeId == config.nodeId()) {
             BrokerConfigKey.all()
                     .forEach(

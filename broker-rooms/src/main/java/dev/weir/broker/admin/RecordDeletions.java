@@ -82,7 +82,6 @@ public final class RecordDeletions {
         var image = metadata.image();
         var topic = access.topic(image, wanted.partition.topic(), caller, Operation.DELETE);
         int partition = PartitionRouter.partition(topic, wanted.partition.number());
-        PartitionDeletion.check(wanted.before, System.currentTimeMillis());
         if (!configs.deletes(image, topic)) {
             throw new ApiException(
                     ApiError.of(
@@ -92,6 +91,7 @@ public final class RecordDeletions {
                                     + " keeps the last record of each key: its cleanup.policy is"
                                     + " compact"));
         }
+        PartitionDeletion.check(wanted.before, System.currentTimeMillis());
         var place = new PartitionDeletion.Place(topic, partition, caller.principal(), deadlineMs);
         return new PartitionDeletion(metadata, leaders, place, wanted.before);
     }

@@ -25,7 +25,7 @@ public final class GroupTopic {
 
     /// Fixed for good: which partition a group is in depends on it. Enough to spread groups over
     /// more nodes than a cluster has; unused ones cost nothing.
-    private static final int PARTITIONS = 24;
+    public static final int PARTITIONS = 24;
 
     private static final int REPLICAS_WANTED = 3;
 
@@ -45,6 +45,19 @@ public final class GroupTopic {
         return in(image).<List<PartitionState>>map(TopicImage::partitions).orElse(List.of());
     }
 
+    /// Returns the topic's replication factor or, before it exists, the one it would be created
+    /// with.
+    public static int replicationFactor(ClusterImage image) {
+        var partitions = partitions(image);
+        return partitions.isEmpty()
+                ? replicationFactorOfNew(image)
+                : partitions.getFirst().replicas().size();
+    }
+
+    private static int replicationFactorOfNew(ClusterImage image) {
+        return Math.clamp(image.brokers().all().size(), 1, REPLICAS_WANTED);
+    }
+
     /// Where a group is written down.
     public static TopicPartition partitionOf(String group, TopicImage topic) {
         int hash = Murmur2.hash(group.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE;
@@ -60,12 +73,11 @@ public final class GroupTopic {
         var configs = new TreeMap<String, String>();
         configs.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.COMPACT);
         configs.put(ConfigKeys.SEGMENT_BYTES.name(), Integer.toString(SEGMENT_BYTES));
-        int brokers = Math.max(1, image.brokers().all().size());
         return new ControllerCommand.CreateTopic(
                 UUID.randomUUID(),
                 NAME,
                 OptionalInt.of(PARTITIONS),
-                OptionalInt.of(Math.min(REPLICAS_WANTED, brokers)),
+                OptionalInt.of(replicationFactorOfNew(image)),
                 configs,
                 isTried,
                 true);

@@ -53,6 +53,18 @@ public final class ConfigKeys {
                             + " stable storage of every in-sync replica; `replicated`, they are in"
                             + " its page cache.");
 
+    /// Kafka's way to ask for `durability=fsync`.
+    public static final ConfigKey FLUSH_MESSAGES =
+            new ConfigKey(
+                    "flush.messages",
+                    new ConfigKey.Type.WholeNumber(1, Long.MAX_VALUE),
+                    "",
+                    Long.toString(Long.MAX_VALUE),
+                    false,
+                    Set.of(ConfigKey.Level.TOPIC),
+                    "While this is 1, the topic's durability is `fsync` regardless of the value of"
+                            + " `durability`. Other values have no effect.");
+
     /// Smallest in-sync set that takes `acks=all`.
     public static final ConfigKey MIN_INSYNC_REPLICAS =
             new ConfigKey(
@@ -93,19 +105,17 @@ public final class ConfigKeys {
     public static final ConfigKey CLEANUP_POLICY =
             new ConfigKey(
                     "cleanup.policy",
-                    new ConfigKey.Type.Choice(
-                            List.of(
-                                    DELETE,
-                                    COMPACT,
-                                    COMPACT + "," + DELETE,
-                                    DELETE + "," + COMPACT)),
+                    new ConfigKey.Type.Form(
+                            "(delete(,compact)?|compact(,delete)?)?",
+                            "delete, compact, both separated by a comma, or empty"),
                     "",
                     DELETE,
                     false,
                     EVERYWHERE,
                     "`delete`: whole segments are removed by `retention.ms` and `retention.bytes`;"
-                            + " `compact`: of the records of a key only the last one is kept; or"
-                            + " both. A compacted topic rejects records without a key.");
+                        + " `compact`: of the records of a key only the last one is kept; or both."
+                        + " If it is empty, all records are kept. A compacted topic rejects records"
+                        + " without a key.");
 
     /// How long deletions are seen.
     public static final ConfigKey DELETE_RETENTION_MS =
@@ -244,6 +254,7 @@ public final class ConfigKeys {
         for (var key :
                 List.of(
                         DURABILITY,
+                        FLUSH_MESSAGES,
                         MIN_INSYNC_REPLICAS,
                         SEGMENT_BYTES,
                         SEGMENT_MS,

@@ -53,6 +53,19 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
     /// @param topicId the topic
     /// @param replicationFactor its replicas, for defaults that depend on them
     public Resolved forTopic(ConfigKey key, UUID topicId, int replicationFactor) {
+        var resolved = configured(key, topicId, replicationFactor);
+        if (key.name().equals(ConfigKeys.DURABILITY.name())
+                && !resolved.value().equals(ConfigKeys.FSYNC)
+                && TopicRules.flushesEveryRecord(configs, topicId)) {
+            // The source is TOPIC only if the topic has a value that a client can remove.
+            return new Resolved(
+                    ConfigKeys.FSYNC,
+                    resolved.source() == Source.TOPIC ? Source.TOPIC : Source.DEFAULT);
+        }
+        return resolved;
+    }
+
+    private Resolved configured(ConfigKey key, UUID topicId, int replicationFactor) {
         return own(new ConfigScope.Topic(topicId), key, Source.TOPIC)
                 .or(() -> own(new ConfigScope.Broker(nodeId), key, Source.BROKER))
                 .or(() -> own(new ConfigScope.Cluster(), key, Source.CLUSTER))

@@ -6,6 +6,7 @@ import dev.weir.metadata.config.ConfigKey.Level;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -45,12 +46,10 @@ final class KeptKeys {
                 String.valueOf(FOREVER),
                 "Old values go when compacting is worth its cost, and no time is promised.");
         ofTopic(
-                "flush.messages",
-                number(1, FOREVER),
+                "flush.ms",
+                number(0, FOREVER),
                 String.valueOf(FOREVER),
-                "`durability` says when records are flushed. Whoever sets this to 1 with Kafka's"
-                        + " tools sets `durability=fsync`, which stays.");
-        ofTopic("flush.ms", number(0, FOREVER), String.valueOf(FOREVER), "As `flush.messages`.");
+                "`durability` determines when records are flushed.");
         ofTopic(
                 "message.timestamp.type",
                 words("CreateTime"),
@@ -96,15 +95,35 @@ final class KeptKeys {
                     side + ".replication.throttled.rate",
                     number(0, FOREVER),
                     String.valueOf(FOREVER),
-                    Level.BROKER,
+                    Set.of(Level.BROKER),
                     "Replication is not throttled.");
         }
         add(
                 "replica.alter.log.dirs.io.max.bytes.per.second",
                 number(0, FOREVER),
                 String.valueOf(FOREVER),
-                Level.BROKER,
+                Set.of(Level.BROKER),
                 "Replication is not throttled.");
+        for (var threads :
+                Map.of(
+                                "background.threads", "10",
+                                "log.cleaner.threads", "1",
+                                "num.io.threads", "8",
+                                "num.network.threads", "3",
+                                "num.recovery.threads.per.data.dir", "2",
+                                "num.replica.fetchers", "1")
+                        .entrySet()) {
+            ofBrokers(
+                    threads.getKey(),
+                    number(1, Integer.MAX_VALUE),
+                    threads.getValue(),
+                    "`worker.threads` sets the size of the thread pools.");
+        }
+        ofBrokers(
+                "sasl.kerberos.min.time.before.relogin",
+                number(0, FOREVER),
+                "60000",
+                "Nodes do not use Kerberos.");
     }
 
     private KeptKeys() {}
@@ -118,13 +137,23 @@ final class KeptKeys {
     }
 
     private static void ofTopic(String name, ConfigKey.Type type, String defaultText, String doc) {
-        add(name, type, defaultText, Level.TOPIC, doc);
+        add(name, type, defaultText, Set.of(Level.TOPIC), doc);
+    }
+
+    /// Adds a key that can be set for one broker, or as the default of all brokers.
+    private static void ofBrokers(
+            String name, ConfigKey.Type type, String defaultText, String doc) {
+        add(name, type, defaultText, Set.of(Level.BROKER, Level.CLUSTER), doc);
     }
 
     private static void add(
-            String name, ConfigKey.Type type, String defaultText, Level level, String instead) {
+            String name,
+            ConfigKey.Type type,
+            String defaultText,
+            Set<Level> levels,
+            String instead) {
         var doc = "Kept for programs that set it; it has no effect. " + instead;
-        BY_NAME.put(name, new ConfigKey(name, type, "", defaultText, false, Set.of(level), doc));
+        BY_NAME.put(name, new ConfigKey(name, type, "", defaultText, false, levels, doc));
     }
 
     private static ConfigKey.Type number(long min, long max) {

@@ -4,6 +4,7 @@ package dev.weir.metadata.config;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ConfigsImage;
+import dev.weir.metadata.name.ConfigScope;
 
 import java.util.UUID;
 
@@ -36,12 +37,22 @@ public final class TopicRules {
 
     /// Whether the topic's durability is `fsync`.
     public static boolean isFsync(ConfigsImage configs, UUID topicId) {
-        return configs.resolve(topicId, ConfigKeys.DURABILITY.name())
-                .orElse(ConfigKeys.DURABILITY.defaultText())
-                .equals(ConfigKeys.FSYNC);
+        return flushesEveryRecord(configs, topicId)
+                || configs.resolve(topicId, ConfigKeys.DURABILITY.name())
+                        .orElse(ConfigKeys.DURABILITY.defaultText())
+                        .equals(ConfigKeys.FSYNC);
     }
 
-    static int defaultMinInsync(int replicationFactor) {
+    /// Whether the topic has `flush.messages=1`, which overrides `durability`.
+    static boolean flushesEveryRecord(ConfigsImage configs, UUID topicId) {
+        return configs.own(new ConfigScope.Topic(topicId), ConfigKeys.FLUSH_MESSAGES.name())
+                .filter(value -> Long.parseLong(value) == 1)
+                .isPresent();
+    }
+
+    /// Returns `min.insync.replicas` of a topic for which it is not set: a majority of the
+    /// replicas.
+    public static int defaultMinInsync(int replicationFactor) {
         return replicationFactor / 2 + 1;
     }
 }

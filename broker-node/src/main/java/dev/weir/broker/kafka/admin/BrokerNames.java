@@ -46,7 +46,12 @@ final class BrokerNames {
                     fixed("authorizer.class.name", ConfigType.STRING, ""),
                     fixed("log.message.timestamp.type", ConfigType.STRING, "CreateTime"),
                     fixed("log.cleaner.enable", ConfigType.BOOLEAN, "true"),
-                    fixed("offsets.topic.replication.factor", ConfigType.SHORT, "3"),
+                    of("min.insync.replicas", ConfigType.INT, "min.insync.replicas"),
+                    of(
+                            "broker.heartbeat.interval.ms",
+                            ConfigType.INT,
+                            "broker.heartbeat.interval.ms"),
+                    of("broker.session.timeout.ms", ConfigType.INT, "broker.session.timeout.ms"),
                     of("message.max.bytes", ConfigType.INT, "max.message.bytes"),
                     of("replica.lag.time.max.ms", ConfigType.LONG, "replica.lag.time.max.ms"),
                     of("log.retention.ms", ConfigType.LONG, "retention.ms"),

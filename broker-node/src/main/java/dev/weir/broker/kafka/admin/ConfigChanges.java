@@ -14,21 +14,19 @@ import dev.weir.metadata.config.ConfigResolver.Source;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /// Changes configurations that are named as Kafka names them.
 ///
 /// @param configs carries it out
 /// @param node the cluster as the clients are to see it
 record ConfigChanges(ConfigAdmin configs, NodeView node) {
-
-    /// At 1, Kafka's way to say that each record is flushed before it is acknowledged.
-    static final String FLUSH_MESSAGES = "flush.messages";
 
     /// What is to be done with a key.
     enum Operation {
@@ -53,18 +51,25 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
     CompletionStage<?> alter(
             ConfigTarget target, List<Change> changes, boolean isCheck, Caller caller) {
         var scope = target.scope(node);
+        requireDistinctKeys(changes);
         var present = present(scope, changes, caller);
         var values = new TreeMap<String, Optional<String>>();
         for (var change : changes) {
-            values.put(key(target, change.name()), value(change, present));
+            if (change.operation() == Operation.DELETE && cannotBeSet(target, change.name())) {
+                // As in Kafka, deleting a value that does not exist succeeds.
+                continue;
+            }
+            var key = key(target, change.name());
+            values.put(key, value(key, change, present));
         }
-        return submit(scope, values, isCheck, caller);
+        return configs.alter(scope, values, isCheck, caller);
     }
 
     /// Sets these keys, and takes back all others.
     CompletionStage<?> replace(
             ConfigTarget target, List<Change> changes, boolean isCheck, Caller caller) {
         var scope = target.scope(node);
+        requireDistinctKeys(changes);
         var own =
                 switch (scope) {
                     case Scope.Topic _ -> Source.TOPIC;
@@ -76,20 +81,35 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
                 .filter(value -> value.source() == own)
                 .forEach(value -> values.put(value.name(), Optional.empty()));
         for (var change : changes) {
-            values.put(key(target, change.name()), Optional.of(required(change)));
-        }
-        return submit(scope, values, isCheck, caller);
-    }
-
-    private CompletionStage<?> submit(
-            Scope scope,
-            SortedMap<String, Optional<String>> values,
-            boolean isCheck,
-            Caller caller) {
-        if (values.getOrDefault(FLUSH_MESSAGES, Optional.empty()).equals(Optional.of("1"))) {
-            values.put(ConfigKeys.DURABILITY.name(), Optional.of(ConfigKeys.FSYNC));
+            var key = key(target, change.name());
+            values.put(key, Optional.of(required(key, change)));
         }
         return configs.alter(scope, values, isCheck, caller);
+    }
+
+    private static void requireDistinctKeys(List<Change> changes) {
+        var names = new HashSet<String>();
+        for (var change : changes) {
+            if (!names.add(change.name())) {
+                throw new ApiException(
+                        ApiError.badField("configs", "must not contain a key more than once"));
+            }
+        }
+    }
+
+    /// Whether the key is unknown or read-only, so that the resource has no value to delete.
+    private static boolean cannotBeSet(ConfigTarget target, String name) {
+        return switch (target.type()) {
+            case ConfigTarget.TOPIC -> ConfigKeys.key(name).isEmpty();
+            case ConfigTarget.BROKER ->
+                    isReadOnly(name) || ConfigKeys.key(key(target, name)).isEmpty();
+            default -> false;
+        };
+    }
+
+    private static boolean isReadOnly(String brokerKey) {
+        return DerivedBrokerConfigs.contains(brokerKey)
+                || BrokerNames.named(brokerKey).filter(named -> !named.isDynamic()).isPresent();
     }
 
     /// Lists are changed by what they are now.
@@ -106,36 +126,34 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
         if (target.type() == ConfigTarget.TOPIC) {
             return name;
         }
-        var named = BrokerNames.named(name);
-        if (named.isPresent() && !named.get().isDynamic()) {
+        if (isReadOnly(name)) {
             throw new ApiException(
-                    ApiError.of(
-                            ErrorReason.INVALID_CONFIG,
-                            name + " cannot be changed while the node runs"));
+                    ApiError.badField(name, "cannot be changed while the node runs"));
         }
-        return named.map(BrokerNames.Named::key).orElse(name);
+        return BrokerNames.named(name).map(BrokerNames.Named::key).orElse(name);
     }
 
-    private static Optional<String> value(Change change, List<ConfigValue> present) {
+    private static Optional<String> value(String key, Change change, List<ConfigValue> present) {
         return switch (change.operation()) {
             case DELETE -> Optional.empty();
-            case SET -> Optional.of(required(change));
+            case SET -> Optional.of(required(key, change));
             case APPEND, SUBTRACT -> {
-                if (!ConfigType.isList(change.name())) {
+                if (!ConfigType.isList(key)) {
                     throw new ApiException(
                             ApiError.of(
                                     ErrorReason.INVALID_CONFIG,
                                     change.name() + " is no list: set it instead"));
                 }
-                var words = new ArrayList<String>();
+                var words = new LinkedHashSet<String>();
                 present.stream()
-                        .filter(value -> value.name().equals(change.name()))
+                        .filter(value -> value.name().equals(key))
                         .flatMap(value -> words(value.value()).stream())
                         .forEach(words::add);
-                var these = words(required(change));
-                words.removeAll(these);
+                var these = words(required(key, change));
                 if (change.operation() == Operation.APPEND) {
                     words.addAll(these);
+                } else {
+                    these.forEach(words::remove);
                 }
                 yield Optional.of(String.join(",", words));
             }
@@ -143,15 +161,17 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
     }
 
     private static List<String> words(String list) {
-        return list.isBlank() ? List.of() : List.of(list.strip().split("\\s*,\\s*"));
+        return list.isBlank()
+                ? List.of()
+                : Stream.of(list.split(",")).map(String::strip).distinct().toList();
     }
 
-    private static String required(Change change) {
+    private static String required(String key, Change change) {
         var value = change.value();
         if (value == null) {
             throw new ApiException(
-                    ApiError.of(ErrorReason.INVALID_CONFIG, change.name() + " has no value"));
+                    ApiError.of(ErrorReason.INVALID_REQUEST, change.name() + " has no value"));
         }
-        return ConfigType.isList(change.name()) ? String.join(",", words(value)) : value;
+        return ConfigType.isList(key) ? String.join(",", words(value)) : value;
     }
 }

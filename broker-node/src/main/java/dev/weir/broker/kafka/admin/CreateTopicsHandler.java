@@ -7,7 +7,6 @@ import dev.weir.broker.admin.TopicAdmin.NewTopic;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult.TopicMade;
 
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -66,9 +65,6 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
                 return refusal(topic, config.name() + " has no value");
             }
             configs.put(config.name(), config.value());
-        }
-        if ("1".equals(configs.get(ConfigChanges.FLUSH_MESSAGES))) {
-            configs.putIfAbsent(ConfigKeys.DURABILITY.name(), ConfigKeys.FSYNC);
         }
         var wanted =
                 new NewTopic(

@@ -7,7 +7,6 @@ import dev.weir.broker.admin.RecordDeletions.Wanted;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.routing.ReadStart;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
@@ -17,6 +16,7 @@ import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
+import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -88,12 +88,17 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
         switch (outcome) {
             case DeletionOutcome.Deleted deleted -> place.setLowWatermark(deleted.logStartOffset());
             case DeletionOutcome.Refused refused ->
-                    place.setErrorCode(KafkaErrors.of(refused.error().reason()).code());
+                    place.setErrorCode(Refused.of(refused.error()).code());
         }
     }
 
     private static boolean refused(Part part, Refused why) {
-        part.place().setErrorCode(why.code());
+        // The service rejects an offset below -1 as malformed; for Kafka it is out of range.
+        boolean isOutOfRange =
+                why.error() == Errors.INVALID_REQUEST
+                        && part.wanted().before() instanceof ReadStart.At(long offset)
+                        && offset < -1;
+        part.place().setErrorCode(isOutOfRange ? Errors.OFFSET_OUT_OF_RANGE.code() : why.code());
         return true;
     }
 }

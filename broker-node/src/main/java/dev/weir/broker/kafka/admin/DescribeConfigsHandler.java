@@ -61,8 +61,14 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
         var target = new ConfigTarget(resource.resourceType(), resource.resourceName());
         var values = configs.describe(target.scope(node), call.caller()).values();
         var shown = target.type() == ConfigTarget.TOPIC ? ofTopic(values) : ofBroker(values);
+        if (target.type() == ConfigTarget.BROKER && target.name().isEmpty()) {
+            // The default broker resource has only the values that were set on it.
+            shown.removeIf(entry -> entry.configSource() != ConfigSources.of(Source.CLUSTER));
+        }
         var wanted = resource.configurationKeys();
-        shown.removeIf(entry -> wanted != null && !wanted.contains(entry.name()));
+        if (wanted != null && !wanted.isEmpty()) {
+            shown.removeIf(entry -> !wanted.contains(entry.name()));
+        }
         for (var entry : shown) {
             if (!request.includeSynonyms()) {
                 entry.setSynonyms(List.of());
@@ -102,7 +108,7 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
         return entries;
     }
 
-    private static List<DescribeConfigsResourceResult> ofBroker(List<ConfigValue> values) {
+    private List<DescribeConfigsResourceResult> ofBroker(List<ConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var byName = byName(values);
         for (var named : BrokerNames.all()) {
@@ -115,6 +121,10 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
             entries.add(
                     entry(named.name(), named.type(), value, named.name())
                             .setReadOnly(!named.isDynamic()));
+        }
+        for (var derived : DerivedBrokerConfigs.of(byName, node.image())) {
+            var name = derived.value().name();
+            entries.add(entry(name, derived.type(), derived.value(), name).setReadOnly(true));
         }
         for (var value : values) {
             if (ConfigKeys.isKept(value.name())) {

@@ -9,7 +9,7 @@ import dev.weir.broker.security.Caller;
 import java.util.List;
 
 /// What a caller may do, as the bits by which Kafka's clients are told. Stateless.
-final class Permissions {
+public final class Permissions {
 
     private static final int READ = 3;
     private static final int WRITE = 4;
@@ -24,7 +24,8 @@ final class Permissions {
 
     private Permissions() {}
 
-    static int ofCluster(Access access, Caller caller) {
+    /// Returns the bit set of the operations that the caller may perform on the cluster (KIP-430).
+    public static int ofCluster(Access access, Caller caller) {
         return bits(
                 access,
                 caller,
@@ -32,7 +33,8 @@ final class Permissions {
                 List.of(Operation.CREATE, Operation.ALTER, Operation.DESCRIBE, Operation.WRITE));
     }
 
-    static int ofTopic(Access access, Caller caller, String topic) {
+    /// Returns the bit set of the operations that the caller may perform on a topic (KIP-430).
+    public static int ofTopic(Access access, Caller caller, String topic) {
         return bits(access, caller, new Resource.Topic(topic), List.of(Operation.values()));
     }
 

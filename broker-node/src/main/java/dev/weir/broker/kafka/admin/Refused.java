@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Defects;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaErrors;
 
 import org.apache.kafka.common.protocol.Errors;
@@ -22,13 +24,23 @@ record Refused(Errors error, String message) {
             cause = cause.getCause();
         }
         if (cause instanceof ApiException refusal) {
-            return new Refused(KafkaErrors.of(refusal.error().reason()), refusal.error().message());
+            return of(refusal.error());
         }
         if (cause instanceof RejectedExecutionException) {
             return new Refused(Errors.REQUEST_TIMED_OUT, "too many calls at once; repeat");
         }
-        var error = Defects.answer("an administrator's request", cause);
-        return new Refused(KafkaErrors.of(error.reason()), error.message());
+        return of(Defects.answer("an administrator's request", cause));
+    }
+
+    /// Translates a service error for an admin API. Overload, which includes a deadline that passed
+    /// in the controller's queue, is `REQUEST_TIMED_OUT`: clients report the retriable code of the
+    /// produce path, `KAFKA_STORAGE_ERROR`, as a disk failure.
+    static Refused of(ApiError error) {
+        var code =
+                error.reason() == ErrorReason.NODE_OVERLOADED
+                        ? Errors.REQUEST_TIMED_OUT
+                        : KafkaErrors.of(error.reason());
+        return new Refused(code, error.message());
     }
 
     /// A request that asks for what cannot be.

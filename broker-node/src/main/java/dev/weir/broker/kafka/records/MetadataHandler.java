@@ -7,6 +7,7 @@ import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.NodeView;
+import dev.weir.broker.kafka.admin.Permissions;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.TopicKey;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
 
 /// Who serves which partition.
 public final class MetadataHandler implements Handler<MetadataRequestData> {
@@ -85,7 +87,28 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
                     .distinct()
                     .forEach(topic -> answer.topics().add(topic(image, topic, call)));
         }
+        addAuthorizedOperations(request, answer, call);
         call.answer(answer);
+    }
+
+    /// Adds the authorized operations that the request asks for (KIP-430). As in Kafka, they are
+    /// also reported for a topic that is requested by name and does not exist.
+    private void addAuthorizedOperations(
+            MetadataRequestData request, MetadataResponseData response, Call call) {
+        if (request.includeClusterAuthorizedOperations()) {
+            response.setClusterAuthorizedOperations(Permissions.ofCluster(access, call.caller()));
+        }
+        if (request.includeTopicAuthorizedOperations()) {
+            for (var topic : response.topics()) {
+                var error = Errors.forCode(topic.errorCode());
+                if (topic.name() != null
+                        && error != Errors.UNKNOWN_TOPIC_ID
+                        && error != Errors.TOPIC_AUTHORIZATION_FAILED) {
+                    topic.setTopicAuthorizedOperations(
+                            Permissions.ofTopic(access, call.caller(), topic.name()));
+                }
+            }
+        }
     }
 
     private MetadataResponseTopic topic(ClusterImage image, MetadataRequestTopic asked, Call call) {

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.broker.admin.ConfigValue;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.group.GroupTopic;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
+
+/// Computes the read-only broker configurations of Kafka that have no key of their own in Weir:
+/// durations in a coarser unit, and values that follow from the metadata or from built-in limits.
+/// Stateless.
+final class DerivedBrokerConfigs {
+
+    /// A computed configuration with its Kafka type.
+    record Entry(ConfigType type, ConfigValue value) {}
+
+    /// A duration that Weir configures in milliseconds under `key`.
+    private record Converted(String name, String key, TimeUnit unit) {}
+
+    private record Computed(String name, ConfigType type, ToLongFunction<ClusterImage> value) {}
+
+    private static final List<Converted> CONVERTED =
+            List.of(
+                    new Converted(
+                            "log.retention.hours", ConfigKeys.RETENTION_MS.name(), TimeUnit.HOURS),
+                    new Converted(
+                            "log.retention.minutes",
+                            ConfigKeys.RETENTION_MS.name(),
+                            TimeUnit.MINUTES),
+                    new Converted("log.roll.hours", ConfigKeys.SEGMENT_MS.name(), TimeUnit.HOURS),
+                    new Converted(
+                            "offsets.retention.minutes",
+                            BrokerConfigKey.OFFSETS_RETENTION_MS.name(),
+                            TimeUnit.MINUTES));
+
+    private static final List<Computed> COMPUTED =
+            List.of(
+                    constant("offsets.topic.num.partitions", GroupTopic.PARTITIONS),
+                    new Computed(
+                            "offsets.topic.replication.factor",
+                            ConfigType.SHORT,
+                            GroupTopic::replicationFactor));
+
+    private DerivedBrokerConfigs() {}
+
+    static boolean contains(String name) {
+        return CONVERTED.stream().anyMatch(each -> each.name().equals(name))
+                || COMPUTED.stream().anyMatch(each -> each.name().equals(name));
+    }
+
+    /// Returns the entries for one broker.
+    ///
+    /// @param values the broker's configuration, by Weir's key
+    static List<Entry> of(Map<String, ConfigValue> values, ClusterImage image) {
+        var entries = new ArrayList<Entry>();
+        for (var converted : CONVERTED) {
+            var millis = values.get(converted.key());
+            if (millis != null) {
+                entries.add(new Entry(ConfigType.INT, convert(converted, millis)));
+            }
+        }
+        for (var computed : COMPUTED) {
+            var text = Long.toString(computed.value().applyAsLong(image));
+            entries.add(
+                    new Entry(
+                            computed.type(),
+                            new ConfigValue(
+                                    computed.name(), text, Source.DEFAULT, text, "", false)));
+        }
+        return entries;
+    }
+
+    /// A converted value is never reported as dynamic, because tools write dynamic values back.
+    private static ConfigValue convert(Converted converted, ConfigValue millis) {
+        return new ConfigValue(
+                converted.name(),
+                inUnit(millis.value(), converted.unit()),
+                millis.source() == Source.DEFAULT ? Source.DEFAULT : Source.FILE,
+                inUnit(millis.defaultValue(), converted.unit()),
+                "The value of `" + converted.key() + "` in this unit, rounded up.",
+                false);
+    }
+
+    /// Rounds up and clamps to an `int`. The value -1, which means no limit, is kept.
+    private static String inUnit(String millis, TimeUnit unit) {
+        long value = Long.parseLong(millis);
+        long converted = value < 0 ? value : Math.ceilDiv(value, unit.toMillis(1));
+        return Long.toString(Math.min(converted, Integer.MAX_VALUE));
+    }
+
+    private static Computed constant(String name, long value) {
+        return new Computed(name, ConfigType.INT, _ -> value);
+    }
+}
