@@ -26,7 +26,10 @@ final class ProduceOutcomes {
                             receipt.getLeaderEpoch(),
                             receipt.getDurabilityValue(),
                             receipt.getReplicasList(),
-                            receipt.getDurableReplicasList()));
+                            receipt.getDurableReplicasList(),
+                            receipt.hasLogAppendTimeMs()
+                                    ? receipt.getLogAppendTimeMs()
+                                    : Receipt.NO_TIME));
         }
         var failure = StatusMapping.toException(response.getError());
         long delayMs = failure.retryDelay().map(Duration::toMillis).orElse(0L);

@@ -344,7 +344,8 @@ final class SenderLoop {
                             acknowledgement.leaderEpoch(),
                             durability,
                             acknowledgement.replicas(),
-                            acknowledgement.durableReplicas()),
+                            acknowledgement.durableReplicas(),
+                            acknowledgement.logAppendTimeMs()),
                     null);
         }
         counts.delivered(batch);

@@ -295,7 +295,8 @@ final class ProducerSimulation {
             var appended = logs.get(p).append(bytes);
             outcome =
                     new ProduceOutcome.Accepted(
-                            new Acknowledgement(appended.baseOffset(), 0, 3, List.of(), List.of()));
+                            new Acknowledgement(
+                                    appended.baseOffset(), 0, 3, List.of(), List.of(), -1));
         } catch (FakePartition.RefusedException e) {
             outcome =
                     e.getMessage().equals("PRODUCER_FENCED")

@@ -230,7 +230,8 @@ final class ForwardPartition {
                             Durability.FSYNC,
                             List.of(1),
                             List.of(1),
-                            each.isDuplicate);
+                            each.isDuplicate,
+                            Receipt.NO_TIME);
             each.listener.onOutcome(new ProduceOutcome.Accepted(receipt));
         }
     }

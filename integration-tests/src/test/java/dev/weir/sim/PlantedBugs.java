@@ -29,8 +29,8 @@ final class PlantedBugs {
                             "acknowledges a duplicate at another offset",
                             "A2",
                             "ProduceRules",
-                            "-> new Decision.Duplicate(baseOffset);",
-                            "-> new Decision.Duplicate(Math.max(0, baseOffset - 1));"),
+                            "new Decision.Duplicate(baseOffset, maxTimestampMs);",
+                            "new Decision.Duplicate(Math.max(0, baseOffset - 1), maxTimestampMs);"),
                     inReplica(
                             "takes an answer's partition epoch without its ISR",
                             "S",
@@ -113,8 +113,8 @@ final class PlantedBugs {
                             "stores a duplicate",
                             "F1",
                             "ProduceRules",
-                            "-> new Decision.Duplicate(baseOffset);",
-                            "-> new Decision.Append();"),
+                            "new Decision.Duplicate(baseOffset, maxTimestampMs);",
+                            "new Decision.Append();"),
                     inReplica(
                             "takes a sequence with a gap before it",
                             "F2",

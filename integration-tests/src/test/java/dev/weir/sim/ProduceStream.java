@@ -158,7 +158,8 @@ final class ProduceStream {
                                 receipt.leaderEpoch(),
                                 receipt.durability().ordinal(),
                                 receipt.replicas(),
-                                receipt.durableReplicas()));
+                                receipt.durableReplicas(),
+                                receipt.logAppendTimeMs()));
             }
             case ProduceOutcome.Refused(var hint, var isUnknown) -> {
                 if (!isUnknown) {

@@ -507,6 +507,6 @@ class LogRecoveryTest {
         assertThat(log.checkSequence(5, (short) 0, 61, 1, 0))
                 .isInstanceOf(SequenceCheck.InOrder.class);
         assertThat(log.checkSequence(5, (short) 0, 60, 1, 0))
-                .isEqualTo(new SequenceCheck.Duplicate(60, 60));
+                .isEqualTo(new SequenceCheck.Duplicate(60, 60, 1_000));
     }
 }

@@ -12,7 +12,8 @@ public sealed interface BatchCheck {
     record Valid(RecordBatch batch) implements BatchCheck {}
 
     /// The batch can be appended after [RecordBatch#stampMaxTimestamp] has corrected its header.
-    /// Kafka's brokers always write this field themselves, so some producers do not set it.
+    /// Kafka's brokers always write this field themselves, so some producers do not set it. Also
+    /// returned for a batch that is marked with a log append time and is not a copy.
     ///
     /// @param batch view into the buffer that was checked
     /// @param maxTimestampMs the largest record timestamp, or -1 if all are negative

@@ -210,7 +210,7 @@ public final class BatchValidator {
                     "attributes",
                     "transactional batches are not taken: there are no transactions yet");
         }
-        int allowed = isCopy ? COMPRESSION_MASK | LOG_APPEND_TIME_MASK : COMPRESSION_MASK;
+        int allowed = COMPRESSION_MASK | LOG_APPEND_TIME_MASK;
         if ((attributes & ~allowed) != 0) {
             return new Malformed(
                     "attributes",
@@ -313,8 +313,14 @@ public final class BatchValidator {
         if (keylessCount > 0) {
             return new BatchCheck.MissingKeys(keylessCount, List.copyOf(keyless));
         }
-        if (batch.timestampType() == TimestampType.CREATE_TIME
-                && maxTimestampMs != batch.maxTimestampMs()) {
+        // Only a copy keeps a log append time. Any other batch may have one from an earlier
+        // attempt:
+        // a leader stamps in place, and the same bytes are forwarded again if it loses leadership.
+        boolean isWrong =
+                batch.timestampType() == TimestampType.CREATE_TIME
+                        ? maxTimestampMs != batch.maxTimestampMs()
+                        : !isCopy;
+        if (isWrong) {
             return new BatchCheck.WrongMaxTimestamp(batch, maxTimestampMs);
         }
         return new Valid(batch);

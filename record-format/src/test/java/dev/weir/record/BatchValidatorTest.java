@@ -92,9 +92,6 @@ class BatchValidatorTest {
             int mask = 1 << bit;
             assertField("attributes", changed(b -> b.putShort(ATTRIBUTES_AT, (short) mask)));
         }
-        assertField(
-                "attributes",
-                changed(b -> b.putShort(ATTRIBUTES_AT, (short) LOG_APPEND_TIME_MASK)));
         for (int codec : List.of(5, 6, 7)) {
             assertField("attributes", changed(b -> b.putShort(ATTRIBUTES_AT, (short) codec)));
         }
@@ -151,6 +148,20 @@ class BatchValidatorTest {
                                                         .putShort(PRODUCER_EPOCH_AT, (short) -1)
                                                         .putInt(BASE_SEQUENCE_AT, -1))))
                 .isInstanceOf(Valid.class);
+    }
+
+    @Test
+    void batchStampedByAnEarlierLeaderIsRestoredUnlessItIsACopy() {
+        var bytes = batch(Compression.NONE);
+        RecordBatch.stampProducer(bytes, 0, -1, (short) -1, -1);
+        var original = ByteBuffer.allocate(bytes.limit()).put(bytes.duplicate()).flip();
+        RecordBatch.at(bytes, 0).stampMaxTimestamp(TimestampType.LOG_APPEND_TIME, 77);
+
+        assertThat(BatchValidator.checkForCopy(bytes, 0, bytes.limit(), LIMIT_BYTES))
+                .isInstanceOf(Valid.class);
+        var wrong = (BatchCheck.WrongMaxTimestamp) check(bytes);
+        wrong.batch().stampMaxTimestamp(TimestampType.CREATE_TIME, wrong.maxTimestampMs());
+        assertThat(bytes).isEqualTo(original);
     }
 
     @Test

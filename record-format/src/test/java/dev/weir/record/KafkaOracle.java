@@ -94,9 +94,9 @@ final class KafkaOracle {
             if (batch.hasProducerId() ? batch.baseSequence() < 0 : batch.isTransactional()) {
                 return "producer";
             }
-            return batch.timestampType() == org.apache.kafka.common.record.TimestampType.CREATE_TIME
-                    ? null
-                    : "log append time";
+            // On a CreateTime topic the broker clears a LogAppendTime attribute and accepts the
+            // batch.
+            return null;
         } catch (RuntimeException e) {
             return e.toString();
         }

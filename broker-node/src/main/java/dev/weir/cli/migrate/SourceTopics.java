@@ -39,6 +39,7 @@ final class SourceTopics {
                     "retention.bytes",
                     "delete.retention.ms",
                     "min.compaction.lag.ms",
+                    "message.timestamp.type",
                     "max.message.bytes");
 
     private static final byte TOPIC = 2;

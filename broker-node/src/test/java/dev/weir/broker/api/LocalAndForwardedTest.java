@@ -318,6 +318,14 @@ class LocalAndForwardedTest {
 
     private static ProduceOutcome accepted() {
         return new ProduceOutcome.Accepted(
-                new Receipt(0, 1, 2, Durability.FSYNC, List.of(SELF), List.of(SELF), false));
+                new Receipt(
+                        0,
+                        1,
+                        2,
+                        Durability.FSYNC,
+                        List.of(SELF),
+                        List.of(SELF),
+                        false,
+                        Receipt.NO_TIME));
     }
 }

@@ -102,7 +102,7 @@ class KafkaConfigsTest {
                 List.of(
                         set("remote.storage.enable", "true"),
                         set("unclean.leader.election.enable", "true"),
-                        set("message.timestamp.type", "LogAppendTime"),
+                        set("message.timestamp.type", "NoTime"),
                         set("retention.ms", "soon"),
                         set("no.such.key", "1"))) {
             assertThatThrownBy(() -> alter(topic, lie))

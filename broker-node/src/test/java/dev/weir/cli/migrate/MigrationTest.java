@@ -233,6 +233,23 @@ class MigrationTest {
     }
 
     @Test
+    void copyOfLogAppendTimeTopicKeepsTheSourceTimestamps() {
+        var configs = Map.of("message.timestamp.type", "LogAppendTime");
+        there.admin().createTopic(new NewTopic("append-time", 2, 1, configs), false);
+        produce("append-time", "lz4", 0, 20);
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("append-time"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.compare().equal()).isEqualTo(20);
+        }
+        assertThat(here.admin().describeTopic("append-time").configs())
+                .anyMatch(config -> config.value().equals("LogAppendTime"));
+    }
+
+    @Test
     void compactedTopicsAreEqualWhenTheNewestRecordsAre() {
         var compacted = Map.of("cleanup.policy", "compact");
         there.admin().createTopic(new NewTopic("latest", 1, 1, compacted), false);

@@ -46,7 +46,8 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                         minInsync,
                         ask.number(ConfigKeys.TIMESTAMP_AFTER_MAX_MS),
                         ask.number(ConfigKeys.TIMESTAMP_BEFORE_MAX_MS),
-                        Math.toIntExact(ask.number(ConfigKeys.MAX_MESSAGE_BYTES))),
+                        Math.toIntExact(ask.number(ConfigKeys.MAX_MESSAGE_BYTES)),
+                        ask.has(ConfigKeys.TIMESTAMP_TYPE, ConfigKeys.LOG_APPEND_TIME)),
                 new LogConfig(
                         Math.toIntExact(ask.number(ConfigKeys.SEGMENT_BYTES)),
                         ask.number(ConfigKeys.SEGMENT_MS),

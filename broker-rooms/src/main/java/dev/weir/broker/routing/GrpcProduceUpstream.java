@@ -139,7 +139,8 @@ final class GrpcProduceUpstream
                 durability(receipt.getDurability()),
                 receipt.getReplicasList(),
                 receipt.getDurableReplicasList(),
-                receipt.getDuplicate());
+                receipt.getDuplicate(),
+                receipt.hasLogAppendTimeMs() ? receipt.getLogAppendTimeMs() : Receipt.NO_TIME);
     }
 
     /// A level that only a newer node knows is at least the weakest.

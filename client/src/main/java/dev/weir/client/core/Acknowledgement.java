@@ -10,13 +10,16 @@ import java.util.List;
 /// @param durability number of the level reached, as the wire has it
 /// @param replicas ids of the nodes that hold it
 /// @param durableReplicas ids of the nodes that have it on stable storage
+/// @param logAppendTimeMs the timestamp that the leader gave its records, or -1
 public record Acknowledgement(
         long baseOffset,
         int leaderEpoch,
         int durability,
         List<Integer> replicas,
-        List<Integer> durableReplicas) {
+        List<Integer> durableReplicas,
+        long logAppendTimeMs) {
 
     /// Stands for the answer that `acks=none` never gets.
-    public static final Acknowledgement NONE = new Acknowledgement(-1, -1, 1, List.of(), List.of());
+    public static final Acknowledgement NONE =
+            new Acknowledgement(-1, -1, 1, List.of(), List.of(), -1);
 }

@@ -444,7 +444,7 @@ class ProducerCoreTest {
 
     private static ProduceOutcome accepted(long baseOffset) {
         return new ProduceOutcome.Accepted(
-                new Acknowledgement(baseOffset, 0, 3, List.of(1), List.of(1)));
+                new Acknowledgement(baseOffset, 0, 3, List.of(1), List.of(1), -1));
     }
 
     private ProducerBatch<String> batch(int records) {

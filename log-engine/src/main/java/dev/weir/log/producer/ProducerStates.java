@@ -116,7 +116,8 @@ public final class ProducerStates {
         var lastSequence = ProducerBatch.sequenceAfter(baseSequence, recordCount - 1);
         for (var batch : state.batches) {
             if (batch.baseSequence() == baseSequence && batch.lastSequence() == lastSequence) {
-                return new SequenceCheck.Duplicate(batch.baseOffset(), batch.lastOffset());
+                return new SequenceCheck.Duplicate(
+                        batch.baseOffset(), batch.lastOffset(), batch.timestampMs());
             }
         }
         var expected = ProducerBatch.sequenceAfter(state.batches.getLast().lastSequence(), 1);

@@ -13,7 +13,10 @@ public sealed interface SequenceCheck {
     ///
     /// @param baseOffset offset of its first record
     /// @param lastOffset offset of its last record, inclusive
-    record Duplicate(long baseOffset, long lastOffset) implements SequenceCheck {}
+    /// @param maxTimestampMs its largest timestamp as stored, which is the log append time if the
+    ///   leader set one
+    record Duplicate(long baseOffset, long lastOffset, long maxTimestampMs)
+            implements SequenceCheck {}
 
     /// The batch leaves a gap, or repeats what is too old to be recognised; it is not written.
     ///

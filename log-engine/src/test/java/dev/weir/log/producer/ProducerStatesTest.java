@@ -75,7 +75,8 @@ class ProducerStatesTest {
         }
 
         for (var i = 1; i < 6; i++) {
-            assertThat(check(EPOCH, 10 * i, 10)).isEqualTo(new Duplicate(10L * i, 10L * i + 9));
+            assertThat(check(EPOCH, 10 * i, 10))
+                    .isEqualTo(new Duplicate(10L * i, 10L * i + 9, NOW));
         }
         assertThat(check(EPOCH, 0, 10)).isEqualTo(new OutOfOrder(60));
     }
@@ -104,7 +105,7 @@ class ProducerStatesTest {
         append(EPOCH, Integer.MAX_VALUE - 1, 5);
 
         assertThat(check(EPOCH, 3, 1)).isEqualTo(new InOrder());
-        assertThat(check(EPOCH, Integer.MAX_VALUE - 1, 5)).isEqualTo(new Duplicate(0, 4));
+        assertThat(check(EPOCH, Integer.MAX_VALUE - 1, 5)).isEqualTo(new Duplicate(0, 4, NOW));
         assertThat(ProducerBatch.sequenceAfter(Integer.MAX_VALUE, 1)).isZero();
         assertThat(ProducerBatch.sequenceAfter(Integer.MAX_VALUE, Integer.MAX_VALUE))
                 .isEqualTo(Integer.MAX_VALUE - 1);
@@ -158,7 +159,7 @@ class ProducerStatesTest {
         assertThat(states.truncateTo(10)).isEqualTo(Truncation.EXACT);
         assertThat(states.mapEndOffset()).isEqualTo(10);
         assertThat(check(EPOCH, 10, 5)).isEqualTo(new InOrder());
-        assertThat(check(EPOCH, 5, 5)).isEqualTo(new Duplicate(5, 9));
+        assertThat(check(EPOCH, 5, 5)).isEqualTo(new Duplicate(5, 9, NOW));
     }
 
     @Test
@@ -175,7 +176,7 @@ class ProducerStatesTest {
         append(EPOCH, 0, 5);
 
         assertThat(states.truncateTo(5)).isEqualTo(Truncation.EXACT);
-        assertThat(check(EPOCH, 0, 5)).isEqualTo(new Duplicate(0, 4));
+        assertThat(check(EPOCH, 0, 5)).isEqualTo(new Duplicate(0, 4, NOW));
     }
 
     @Test

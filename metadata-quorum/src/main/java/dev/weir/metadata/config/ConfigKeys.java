@@ -25,6 +25,9 @@ public final class ConfigKeys {
     /// In [#CLEANUP_POLICY]: only the last record of each key stays.
     public static final String COMPACT = "compact";
 
+    /// The value of [#TIMESTAMP_TYPE] with which the leader sets timestamps.
+    public static final String LOG_APPEND_TIME = "LogAppendTime";
+
     private static final int MIB = 1024 * 1024;
     private static final long DAY_MS = 24 * 60 * 60 * 1000L;
     private static final int VALUE_SHOWN_MAX = 64;
@@ -175,6 +178,19 @@ public final class ConfigKeys {
                     EVERYWHERE,
                     "Bytes of log between two entries of a segment's index.");
 
+    /// Selects the source of record timestamps (KIP-32).
+    public static final ConfigKey TIMESTAMP_TYPE =
+            new ConfigKey(
+                    "message.timestamp.type",
+                    new ConfigKey.Type.Choice(List.of("CreateTime", LOG_APPEND_TIME)),
+                    "",
+                    "CreateTime",
+                    false,
+                    EVERYWHERE,
+                    "`CreateTime`: records keep the timestamps that their producer set."
+                            + " `LogAppendTime`: the leader replaces them with its own time when it"
+                            + " appends them, and the limits on producer timestamps do not apply.");
+
     /// How far ahead a timestamp may be.
     public static final ConfigKey TIMESTAMP_AFTER_MAX_MS =
             new ConfigKey(
@@ -264,6 +280,7 @@ public final class ConfigKeys {
                         RETENTION_MS,
                         RETENTION_BYTES,
                         INDEX_INTERVAL_BYTES,
+                        TIMESTAMP_TYPE,
                         TIMESTAMP_AFTER_MAX_MS,
                         TIMESTAMP_BEFORE_MAX_MS,
                         MAX_MESSAGE_BYTES,

@@ -51,11 +51,6 @@ final class KeptKeys {
                 String.valueOf(FOREVER),
                 "`durability` determines when records are flushed.");
         ofTopic(
-                "message.timestamp.type",
-                words("CreateTime"),
-                "CreateTime",
-                "Records have the time that their producers gave them.");
-        ofTopic(
                 "message.timestamp.difference.max.ms",
                 number(0, FOREVER),
                 String.valueOf(FOREVER),

@@ -131,8 +131,7 @@ class ConfigKeysTest {
                 .contains("remote.storage.enable");
         assertThat(ConfigKeys.problem(OF_TOPIC, "unclean.leader.election.enable", "true"))
                 .isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "message.timestamp.type", "LogAppendTime"))
-                .isPresent();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "message.timestamp.type", "NoTime")).isPresent();
         assertThat(ConfigKeys.kept())
                 .allSatisfy(key -> assertThat(key.problem(key.defaultText())).isEmpty())
                 .noneMatch(key -> ConfigKeys.all().contains(key));

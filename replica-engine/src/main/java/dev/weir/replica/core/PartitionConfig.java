@@ -12,12 +12,15 @@ import java.util.Objects;
 ///   milliseconds (Kafka's `message.timestamp.after.max.ms`)
 /// @param timestampBehindMaxMs how far the newest record of a batch may lie behind it
 /// @param batchBytesMax largest batch taken from clients, in bytes
+/// @param usesLogAppendTime whether the leader replaces record timestamps with its own time
+///   (KIP-32)
 public record PartitionConfig(
         Durability durability,
         int minInsyncReplicas,
         long timestampAheadMaxMs,
         long timestampBehindMaxMs,
-        int batchBytesMax) {
+        int batchBytesMax,
+        boolean usesLogAppendTime) {
 
     /// One hour, in milliseconds.
     public static final long TIMESTAMP_AHEAD_MAX_MS = 60 * 60 * 1000L;
@@ -42,7 +45,8 @@ public record PartitionConfig(
                 minInsyncReplicas,
                 timestampAheadMaxMs,
                 timestampBehindMaxMs,
-                Integer.MAX_VALUE);
+                Integer.MAX_VALUE,
+                false);
     }
 
     public PartitionConfig {

@@ -24,6 +24,7 @@ final class PendingProduces {
             long baseOffset,
             long endOffset,
             boolean duplicate,
+            long logAppendTimeMs,
             long deadlineMs,
             long arrival) {}
 
@@ -66,7 +67,11 @@ final class PendingProduces {
         return next == null ? Long.MAX_VALUE : next.endOffset();
     }
 
-    void add(ReplicaEvent.Produce produce, long baseOffset, boolean duplicate) {
+    void add(
+            ReplicaEvent.Produce produce,
+            long baseOffset,
+            boolean duplicate,
+            long logAppendTimeMs) {
         if (isFull()) {
             throw new IllegalStateException("more than " + countMax + " unanswered produces");
         }
@@ -79,6 +84,7 @@ final class PendingProduces {
                         baseOffset,
                         baseOffset + produce.batch().recordCount(),
                         duplicate,
+                        logAppendTimeMs,
                         produce.deadlineMs(),
                         arrivals++));
         if (producerId != BatchSummary.NO_PRODUCER_ID && !duplicate) {

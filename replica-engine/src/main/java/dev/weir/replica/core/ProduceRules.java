@@ -17,7 +17,7 @@ final class ProduceRules {
         record Append() implements Decision {}
 
         /// It is in the log, or decided, already.
-        record Duplicate(long baseOffset) implements Decision {}
+        record Duplicate(long baseOffset, long maxTimestampMs) implements Decision {}
 
         /// It is not taken.
         record Refuse(ProduceOutcome outcome) implements Decision {}
@@ -37,7 +37,7 @@ final class ProduceRules {
             ReplicaEvent.Produce produce, PartitionConfig config, int isrCount, int isrMin) {
         // What another log has stored was judged there, by its clock and its settings.
         var badTime =
-                produce.baseOffset().isPresent()
+                produce.baseOffset().isPresent() || config.usesLogAppendTime()
                         ? Optional.<ProduceOutcome>empty()
                         : badTime(produce, config);
         if (badTime.isPresent()) {
@@ -67,7 +67,8 @@ final class ProduceRules {
         var batch = produce.batch();
         return switch (sequences.check(batch, produce.wallMs())) {
             case SequenceCheck.InOrder _ -> new Decision.Append();
-            case SequenceCheck.Duplicate(long baseOffset, _) -> new Decision.Duplicate(baseOffset);
+            case SequenceCheck.Duplicate(long baseOffset, _, long maxTimestampMs) ->
+                    new Decision.Duplicate(baseOffset, maxTimestampMs);
             case SequenceCheck.OutOfOrder(int expected) ->
                     refuse(
                             new ProduceOutcome.OutOfOrderSequence(

@@ -10,6 +10,8 @@ import java.util.function.Function;
 /// Owned by the replica; not thread-safe.
 final class Produces {
 
+    private static final long REORDERING_MAX_MS = 1_000;
+
     private final ReplicaContext context;
     private final UnappendedSequences unappended;
     private final ProduceRules rules;
@@ -19,6 +21,8 @@ final class Produces {
 
     /// Decided, and answered when the batch is in the leader's log.
     private final PendingProduces awaitingAppend;
+
+    private long lastAppendTimeMs;
 
     Produces(ReplicaContext context) {
         this.context = context;
@@ -60,8 +64,12 @@ final class Produces {
         switch (rules.decide(produce, context.config(), committed.isr().size(), isrMin)) {
             case ProduceRules.Decision.Refuse(ProduceOutcome outcome) ->
                     answer(produce.ticket(), outcome);
-            case ProduceRules.Decision.Duplicate(long baseOffset) ->
-                    waiting.add(produce, baseOffset, true);
+            case ProduceRules.Decision.Duplicate(long baseOffset, long maxTimestampMs) ->
+                    waiting.add(
+                            produce,
+                            baseOffset,
+                            true,
+                            setsTime(produce) ? maxTimestampMs : Receipt.NO_TIME);
             case ProduceRules.Decision.Append _ -> append(produce, waiting);
         }
     }
@@ -75,13 +83,33 @@ final class Produces {
             return;
         }
         var baseOffset = context.ends().assign(batch.recordCount());
+        boolean setsTime = setsTime(produce);
+        long appendTimeMs = setsTime ? nextAppendTimeMs(produce.wallMs()) : Receipt.NO_TIME;
         if (batch.isSequenced()) {
-            unappended.decided(batch, baseOffset);
+            unappended.decided(batch, baseOffset, setsTime ? appendTimeMs : batch.maxTimestampMs());
         }
-        waiting.add(produce, baseOffset, false);
+        waiting.add(produce, baseOffset, false, appendTimeMs);
         context.emit(
                 new ReplicaEffect.Append(
-                        produce.ticket(), baseOffset, context.committed().leaderEpoch()));
+                        produce.ticket(),
+                        baseOffset,
+                        context.committed().leaderEpoch(),
+                        appendTimeMs));
+    }
+
+    /// Whether the leader sets the batch's time. A copy from another log keeps its timestamps.
+    private boolean setsTime(ReplicaEvent.Produce produce) {
+        return context.config().usesLogAppendTime() && produce.baseOffset().isEmpty();
+    }
+
+    /// Request threads read the clock before they enqueue a batch, so their readings can arrive
+    /// slightly out of order. Such a reading is raised to the previous append time. A larger step
+    /// back is a corrected clock and is followed.
+    private long nextAppendTimeMs(long wallMs) {
+        if (wallMs > lastAppendTimeMs || lastAppendTimeMs - wallMs > REORDERING_MAX_MS) {
+            lastAppendTimeMs = wallMs;
+        }
+        return lastAppendTimeMs;
     }
 
     /// What was decided is in the log.

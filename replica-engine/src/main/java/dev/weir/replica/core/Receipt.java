@@ -12,6 +12,8 @@ import java.util.List;
 /// @param replicas ids of the nodes known to hold it, the leader included, ascending
 /// @param durableReplicas ids of the nodes known to have it on stable storage, ascending
 /// @param duplicate the same batch had been accepted before; nothing was appended now
+/// @param logAppendTimeMs the timestamp that the leader gave all its records, in milliseconds since
+///   the Unix epoch, or [#NO_TIME]; for a duplicate, that of the original append
 public record Receipt(
         long baseOffset,
         int recordCount,
@@ -19,7 +21,11 @@ public record Receipt(
         Durability durability,
         List<Integer> replicas,
         List<Integer> durableReplicas,
-        boolean duplicate) {
+        boolean duplicate,
+        long logAppendTimeMs) {
+
+    /// The value of [#logAppendTimeMs] when the records keep their own timestamps.
+    public static final long NO_TIME = -1;
 
     public Receipt {
         replicas = List.copyOf(replicas);

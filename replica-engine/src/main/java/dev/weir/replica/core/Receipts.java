@@ -34,7 +34,8 @@ final class Receipts {
                 reached(pending.acks(), durableHolders, isr),
                 holders,
                 durableHolders,
-                pending.duplicate());
+                pending.duplicate(),
+                pending.logAppendTimeMs());
     }
 
     /// Only acks=all waits for the high watermark; the others know of no replica but the leader.

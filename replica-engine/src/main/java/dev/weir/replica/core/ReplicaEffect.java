@@ -12,7 +12,8 @@ public sealed interface ReplicaEffect {
     ///
     /// @param baseOffset offset that its first record gets
     /// @param leaderEpoch epoch to be stamped into it
-    record Append(ProduceTicket ticket, long baseOffset, int leaderEpoch)
+    /// @param logAppendTimeMs the timestamp to stamp into the batch, or [Receipt#NO_TIME]
+    record Append(ProduceTicket ticket, long baseOffset, int leaderEpoch, long logAppendTimeMs)
             implements ReplicaEffect {}
 
     /// Flush the log, covering at least what is appended now. Asked for again when a flush has

@@ -13,7 +13,12 @@ import java.util.List;
 /// Owned by the replica; not thread-safe. Bounded by the batches of one turn.
 final class UnappendedSequences {
 
-    private record Decided(int baseSequence, int lastSequence, long baseOffset, long lastOffset) {}
+    private record Decided(
+            int baseSequence,
+            int lastSequence,
+            long baseOffset,
+            long lastOffset,
+            long maxTimestampMs) {}
 
     private record Producer(short epoch, List<Decided> batches) {}
 
@@ -41,7 +46,8 @@ final class UnappendedSequences {
         for (var decided : producer.batches) {
             if (decided.baseSequence == batch.baseSequence()
                     && decided.lastSequence == batch.lastSequence()) {
-                return new SequenceCheck.Duplicate(decided.baseOffset, decided.lastOffset);
+                return new SequenceCheck.Duplicate(
+                        decided.baseOffset, decided.lastOffset, decided.maxTimestampMs);
             }
         }
         var expected = BatchSummary.sequenceAfter(producer.batches.getLast().lastSequence, 1);
@@ -54,7 +60,9 @@ final class UnappendedSequences {
     }
 
     /// Notes that a sequenced batch was given an offset.
-    void decided(BatchSummary batch, long baseOffset) {
+    ///
+    /// @param maxTimestampMs the largest timestamp of the batch as it will be stored
+    void decided(BatchSummary batch, long baseOffset, long maxTimestampMs) {
         var producer = producers.get(batch.producerId());
         if (producer == null || producer.epoch != batch.producerEpoch()) {
             producer = new Producer(batch.producerEpoch(), new ArrayList<>());
@@ -65,7 +73,8 @@ final class UnappendedSequences {
                         batch.baseSequence(),
                         batch.lastSequence(),
                         baseOffset,
-                        baseOffset + batch.recordCount() - 1));
+                        baseOffset + batch.recordCount() - 1,
+                        maxTimestampMs));
     }
 
     /// Forgets all: they are in the log now, or never will be.

@@ -275,7 +275,9 @@ final class PartitionTurns implements Turns<PartitionTask> {
         for (var effect : replica.step(event, services.clocks().monotonicMs())) {
             switch (effect) {
                 case ReplicaEffect.Append append -> {
-                    appends.add((QueuedProduce) append.ticket());
+                    var produce = (QueuedProduce) append.ticket();
+                    produce.stampLogAppendTime(append.logAppendTimeMs());
+                    appends.add(produce);
                     appendEpoch = append.leaderEpoch();
                 }
                 case ReplicaEffect.AppendReplicated append -> pushed = append;

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.record.RecordBatch;
+import dev.weir.record.TimestampType;
 import dev.weir.replica.ProduceCommand;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceTicket;
+import dev.weir.replica.core.Receipt;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +40,15 @@ final class QueuedProduce implements ProduceTicket {
             throw new IllegalStateException("the bytes of this produce were given back");
         }
         return bytes;
+    }
+
+    /// Makes the batch a LogAppendTime batch in place. Does nothing for [Receipt#NO_TIME].
+    void stampLogAppendTime(long timeMs) {
+        if (timeMs != Receipt.NO_TIME) {
+            var bytes = batch();
+            RecordBatch.at(bytes, bytes.position())
+                    .stampMaxTimestamp(TimestampType.LOG_APPEND_TIME, timeMs);
+        }
     }
 
     boolean isAnswered() {

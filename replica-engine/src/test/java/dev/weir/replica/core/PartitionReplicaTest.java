@@ -32,7 +32,14 @@ class PartitionReplicaTest {
         assertThat(replica.receipt("a"))
                 .isEqualTo(
                         new Receipt(
-                                0, 3, 1, Durability.FSYNC, List.of(NODE), List.of(NODE), false));
+                                0,
+                                3,
+                                1,
+                                Durability.FSYNC,
+                                List.of(NODE),
+                                List.of(NODE),
+                                false,
+                                Receipt.NO_TIME));
         assertThat(replica.highWatermark()).isEqualTo(3);
     }
 

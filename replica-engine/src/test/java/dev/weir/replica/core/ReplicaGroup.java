@@ -290,7 +290,7 @@ final class ReplicaGroup {
         var appended = false;
         for (var effect : node.replica().step(event, time.nowMs())) {
             switch (effect) {
-                case ReplicaEffect.Append(var ticket, long baseOffset, int leaderEpoch) -> {
+                case ReplicaEffect.Append(var ticket, long baseOffset, int leaderEpoch, _) -> {
                     if (baseOffset != node.end()) {
                         throw GroupChecks.broken(
                                 "append at " + baseOffset + " of a log to " + node.end());

@@ -37,7 +37,8 @@ class ReplicatedHighWatermarkTest {
         leader.ack(OTHER, 7, 1, 3, 3);
 
         assertThat(leader.receipt("a"))
-                .isEqualTo(new Receipt(0, 3, 1, Durability.FSYNC, BOTH, BOTH, false));
+                .isEqualTo(
+                        new Receipt(0, 3, 1, Durability.FSYNC, BOTH, BOTH, false, Receipt.NO_TIME));
     }
 
     @Test
@@ -61,7 +62,16 @@ class ReplicatedHighWatermarkTest {
         leader.ack(OTHER, 7, 1, 3, 0);
 
         assertThat(leader.receipt("a"))
-                .isEqualTo(new Receipt(0, 3, 1, Durability.REPLICATED, BOTH, List.of(), false));
+                .isEqualTo(
+                        new Receipt(
+                                0,
+                                3,
+                                1,
+                                Durability.REPLICATED,
+                                BOTH,
+                                List.of(),
+                                false,
+                                Receipt.NO_TIME));
     }
 
     @Test

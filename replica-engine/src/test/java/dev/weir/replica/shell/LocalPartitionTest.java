@@ -19,6 +19,7 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.NotLeader;
 import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 
 import org.junit.jupiter.api.Test;
@@ -134,6 +135,44 @@ class LocalPartitionTest {
                 new FetchCommand(0, 100, OptionalInt.empty(), false, true), outcomes::add);
 
         assertThat(outcomes).singleElement().isInstanceOf(FetchOutcome.Corrupt.class);
+    }
+
+    @Test
+    void logAppendTimeIgnoresReorderedClockReadingsButFollowsACorrectedClock() {
+        useLogAppendTime(Retention.FOREVER);
+
+        for (long behindMs : List.of(0L, 5L, 60_000L)) {
+            fixture.wallMs = Batches.WALL_MS - behindMs;
+            fixture.produce("at-" + behindMs, Batches.at(1, "x"), Acks.LEADER);
+        }
+
+        assertThat(fixture.receipt("at-5").logAppendTimeMs()).isEqualTo(Batches.WALL_MS);
+        assertThat(fixture.receipt("at-60000").logAppendTimeMs()).isEqualTo(fixture.wallMs);
+    }
+
+    @Test
+    void retentionUsesLogAppendTimeInsteadOfProducerTimestamps() {
+        useLogAppendTime(new Retention(1_000, -1));
+        fixture.produce("past", Batches.at(1, "x"), Acks.ALL);
+        fixture.settle();
+        fixture.partition.clean();
+        fixture.settle();
+        assertThat(fixture.partition.status().logStartOffset()).isZero();
+        fixture.produce("future", Batches.at(Long.MAX_VALUE, "x"), Acks.ALL);
+        fixture.settle();
+
+        fixture.wallMs += 1_001;
+        fixture.partition.clean();
+        fixture.settle();
+
+        assertThat(fixture.partition.status().logStartOffset()).isEqualTo(2);
+    }
+
+    private void useLogAppendTime(Retention retention) {
+        fixture.lead(
+                1,
+                new PartitionConfig(Durability.FSYNC, 1, 0, 0, Integer.MAX_VALUE, true),
+                new LogConfig(64 << 10, 1L << 40, 4 << 10, true, retention, Compaction.OFF));
     }
 
     @Test

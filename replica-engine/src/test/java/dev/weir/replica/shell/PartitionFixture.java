@@ -113,6 +113,13 @@ public final class PartitionFixture {
     }
 
     public void lead(int epoch, Durability durability, LogConfig config) {
+        lead(
+                epoch,
+                new PartitionConfig(durability, 1, PartitionConfig.TIMESTAMP_AHEAD_MAX_MS),
+                config);
+    }
+
+    void lead(int epoch, PartitionConfig partitionConfig, LogConfig config) {
         partition.applyImage(
                 new Assignment(
                         1,
@@ -123,7 +130,7 @@ public final class PartitionFixture {
                         List.of(),
                         false,
                         Deletion.NONE),
-                new PartitionConfig(durability, 1, PartitionConfig.TIMESTAMP_AHEAD_MAX_MS),
+                partitionConfig,
                 config);
         runWorkers();
     }

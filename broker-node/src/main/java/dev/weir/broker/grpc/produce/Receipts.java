@@ -28,8 +28,11 @@ final class Receipts {
             int partition,
             dev.weir.replica.core.Receipt receipt,
             boolean atLeastOnce) {
-        return Receipt.newBuilder()
-                .setTopicId(TopicRefs.bytes(topicId))
+        var builder = Receipt.newBuilder();
+        if (receipt.logAppendTimeMs() != dev.weir.replica.core.Receipt.NO_TIME) {
+            builder.setLogAppendTimeMs(receipt.logAppendTimeMs());
+        }
+        return builder.setTopicId(TopicRefs.bytes(topicId))
                 .setPartition(partition)
                 .setBaseOffset(receipt.baseOffset())
                 .setRecordCount(receipt.recordCount())

@@ -44,7 +44,7 @@ final class BrokerNames {
                     fixed("compression.type", ConfigType.STRING, "producer"),
                     fixed("process.roles", ConfigType.LIST, "broker,controller"),
                     fixed("authorizer.class.name", ConfigType.STRING, ""),
-                    fixed("log.message.timestamp.type", ConfigType.STRING, "CreateTime"),
+                    of("log.message.timestamp.type", ConfigType.STRING, "message.timestamp.type"),
                     fixed("log.cleaner.enable", ConfigType.BOOLEAN, "true"),
                     of("min.insync.replicas", ConfigType.INT, "min.insync.replicas"),
                     of(

@@ -245,7 +245,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
 
         @Override
         public void stored(Receipt receipt) {
-            place.setBaseOffset(receipt.baseOffset());
+            place.setBaseOffset(receipt.baseOffset()).setLogAppendTimeMs(receipt.logAppendTimeMs());
             end(Errors.NONE);
         }
 

@@ -20,7 +20,7 @@ import java.util.function.Function;
 class ForwardedBatchesTest {
 
     private static final Receipt RECEIPT =
-            new Receipt(0, 1, 0, Durability.FSYNC, List.of(1), List.of(1), false);
+            new Receipt(0, 1, 0, Durability.FSYNC, List.of(1), List.of(1), false, Receipt.NO_TIME);
 
     private final ForwardedBatches<String, String> batches = new ForwardedBatches<>();
     private final List<ForwardEffect.Send<String, String>> sent = new ArrayList<>();
