@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminRoom;
+import dev.weir.broker.admin.QuorumReplication;
 import dev.weir.broker.admin.ReplicaUsages;
 import dev.weir.broker.group.GroupRoutes;
 import dev.weir.broker.group.Memberships;
@@ -53,6 +54,7 @@ final class KafkaServices {
     private final Access access;
     private final Senders senders;
     private final AdminRoom admin;
+    private final QuorumReplication quorum;
     private final StreamTimers timers;
     private final GroupRoutes groups;
 
@@ -62,6 +64,7 @@ final class KafkaServices {
             Access access,
             Senders senders,
             AdminRoom admin,
+            QuorumReplication quorum,
             GroupRoutes groups,
             StreamTimers timers) {
         this.groups = groups;
@@ -70,6 +73,7 @@ final class KafkaServices {
         this.access = access;
         this.senders = senders;
         this.admin = admin;
+        this.quorum = quorum;
         this.timers = timers;
     }
 
@@ -114,7 +118,7 @@ final class KafkaServices {
                         parts.identity().nodeId(), parts.metadata(), parts.partitions(), access);
         var directories = new ArrayList<>(List.of(parts.config().dataDir()));
         directories.addAll(parts.config().logDirs());
-        new AdminHandlers(admin, access, node, usages, directories).serve(handlers);
+        new AdminHandlers(admin, access, node, usages, quorum, directories).serve(handlers);
     }
 
     private void records(Handlers handlers, NodeView node) {

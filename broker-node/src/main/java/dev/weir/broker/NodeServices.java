@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminRoom;
 import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.admin.QuorumReplication;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupAdmin;
 import dev.weir.broker.group.GroupCoordinators;
@@ -17,6 +18,7 @@ import dev.weir.broker.grpc.admin.ExplainContext;
 import dev.weir.broker.grpc.admin.ExplainService;
 import dev.weir.broker.grpc.admin.MetadataContext;
 import dev.weir.broker.grpc.admin.MetadataService;
+import dev.weir.broker.grpc.admin.QuorumQueries;
 import dev.weir.broker.grpc.admin.TopicViews;
 import dev.weir.broker.grpc.fetch.FetchService;
 import dev.weir.broker.grpc.group.ConsumeStreams;
@@ -255,7 +257,10 @@ public final class NodeServices implements AutoCloseable {
                         inner,
                         new MemoryBudget(budgets.clients().limitBytes() / CONSUME_SHARE),
                         fetch);
-        kafka = new KafkaServices(parts, router, access, senders, adminRoom, groupRoutes, timers);
+        var quorum = new QuorumReplication(parts.metadata(), access, new QuorumQueries(inquiry));
+        kafka =
+                new KafkaServices(
+                        parts, router, access, senders, adminRoom, quorum, groupRoutes, timers);
         forwardedServices =
                 List.of(
                         groupsForNodes,

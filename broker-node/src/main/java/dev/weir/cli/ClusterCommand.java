@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.client.ClusterDescription;
+import dev.weir.client.QuorumDescription;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -133,7 +134,8 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "quorum",
             description =
-                    "Shows the voters of the metadata quorum as the answering node sees them.",
+                    "Shows the voters and observers of the metadata quorum, and the last log index"
+                        + " that each has.",
             footer = {"", "Examples:", "  weir cluster quorum"})
     static final class Quorum extends ClientCommand {
         @Override
@@ -151,6 +153,11 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                                                 "voters",
                                                 quorum.voters().stream()
                                                         .map(ClusterChanges::json)
+                                                        .toList())
+                                        .put(
+                                                "observers",
+                                                quorum.observers().stream()
+                                                        .map(Quorum::json)
                                                         .toList()));
                 return;
             }
@@ -161,6 +168,25 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                             quorum.committedIndex(),
                             quorum.appliedIndex());
             quorum.voters().forEach(voter -> out().println(ClusterChanges.line(voter)));
+            for (var voter : quorum.voters()) {
+                out().printf("node %d (voter): %s%n", voter.nodeId(), progress(voter.matchIndex()));
+            }
+            for (var observer : quorum.observers()) {
+                out().printf(
+                                "node %d (observer): %s%n",
+                                observer.nodeId(), progress(observer.matchIndex()));
+            }
+        }
+
+        private static String progress(OptionalLong matchIndex) {
+            return "last index " + (matchIndex.isPresent() ? matchIndex.getAsLong() : "unknown");
+        }
+
+        private static Json json(QuorumDescription.Observer observer) {
+            var index = observer.matchIndex();
+            return Json.object()
+                    .put("id", observer.nodeId())
+                    .put("matchIndex", index.isPresent() ? index.getAsLong() : null);
         }
     }
 

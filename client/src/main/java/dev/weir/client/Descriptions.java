@@ -122,7 +122,16 @@ final class Descriptions {
                 quorum.getTerm(),
                 quorum.getCommittedIndex(),
                 quorum.getAppliedIndex(),
-                voters(quorum.getVotersList()));
+                voters(quorum.getVotersList()),
+                quorum.getObserversList().stream()
+                        .map(
+                                observer ->
+                                        new QuorumDescription.Observer(
+                                                observer.getNodeId(),
+                                                observer.hasMatchIndex()
+                                                        ? OptionalLong.of(observer.getMatchIndex())
+                                                        : OptionalLong.empty()))
+                        .toList());
     }
 
     static List<QuorumDescription.Voter> voters(List<QuorumVoter> voters) {

@@ -13,7 +13,14 @@ public record QuorumDescription(
         long term,
         long committedIndex,
         long appliedIndex,
-        List<Voter> voters) {
+        List<Voter> voters,
+        List<Observer> observers) {
+
+    /// A broker that receives the metadata and does not vote.
+    ///
+    /// @param matchIndex the last log index that it has, inclusive; empty if it or the leader did
+    ///   not respond
+    public record Observer(int nodeId, OptionalLong matchIndex) {}
 
     /// One voter.
     ///

@@ -10,6 +10,7 @@ import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.MetadataWatch;
 import dev.weir.metadata.watch.Subscription;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,12 @@ public interface MetadataSource {
 
     /// What this node knows about the quorum right now; for people, nothing is decided on it.
     QuorumStatus status();
+
+    /// Returns how much of the log each voter has, or an empty list if this node is not the leader
+    /// of the quorum. Followers that have not responded in this term are missing.
+    default List<QuorumStatus.Progress> voterProgress() {
+        return List.of();
+    }
 
     /// The way to the active controller, wherever it is.
     ControllerGateway gateway();

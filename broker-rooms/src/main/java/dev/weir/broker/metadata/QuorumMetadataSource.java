@@ -11,6 +11,7 @@ import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.MetadataWatch;
 import dev.weir.metadata.watch.Subscription;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -61,5 +62,10 @@ public record QuorumMetadataSource(
     @Override
     public QuorumStatus status() {
         return quorum.status();
+    }
+
+    @Override
+    public List<QuorumStatus.Progress> voterProgress() {
+        return quorum.voterProgress();
     }
 }

@@ -268,6 +268,12 @@ public final class MetadataQuorum implements AutoCloseable {
         return log.status(directory.identity(), image().offset(), controller.isActive());
     }
 
+    /// Returns the progress of the leader and of each follower that has responded in this term, or
+    /// an empty list if this node is not the leader. Thread-safe.
+    public List<QuorumStatus.Progress> voterProgress() {
+        return log.voterProgress();
+    }
+
     /// The past.
     public MetadataHistory history() {
         return history;

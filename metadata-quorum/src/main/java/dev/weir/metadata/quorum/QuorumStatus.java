@@ -53,4 +53,10 @@ public record QuorumStatus(
     /// @param directoryId its directory
     /// @param address `host:port` the others connect to
     public record VoterStatus(int nodeId, UUID directoryId, String address) {}
+
+    /// How much of the metadata log a node has, as the leader knows it.
+    ///
+    /// @param matchIndex the last index that the node has, inclusive
+    /// @param contactAgeMs milliseconds since the node last responded; 0 for the leader itself
+    public record Progress(int nodeId, long matchIndex, long contactAgeMs) {}
 }

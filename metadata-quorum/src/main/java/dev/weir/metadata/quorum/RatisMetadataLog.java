@@ -326,6 +326,10 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return QuorumStatusReader.read(division, identity, offset, isActiveController);
     }
 
+    List<QuorumStatus.Progress> voterProgress() {
+        return QuorumStatusReader.progress(division);
+    }
+
     /// Writes a snapshot now, if anything was applied since the last one, and purges the log before
     /// it.
     ///

@@ -17,10 +17,10 @@ import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.ListTopicsResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.NodeAnswer;
-import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
+import dev.weir.broker.admin.QuorumReplication;
 import dev.weir.broker.admin.ReplicaUsages;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -65,6 +65,7 @@ public final class MetadataService extends MetadataServiceGrpc.MetadataServiceIm
     private final ServerIdentity identity;
     private final TopicViews topics;
     private final ReplicaUsages usages;
+    private final QuorumReplication quorum;
     private final NodeInquiry inquiry;
     private final UnaryCalls calls;
     private final AtomicInteger watches = new AtomicInteger();
@@ -84,6 +85,9 @@ public final class MetadataService extends MetadataServiceGrpc.MetadataServiceIm
                         context.metadata(),
                         context.partitions(),
                         context.access());
+        this.quorum =
+                new QuorumReplication(
+                        context.metadata(), context.access(), new QuorumQueries(inquiry));
         this.calls = new UnaryCalls("metadata", context.pool(), context.meters());
     }
 
@@ -253,34 +257,7 @@ public final class MetadataService extends MetadataServiceGrpc.MetadataServiceIm
     @Override
     public void describeQuorum(
             DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> answer) {
-        calls.answer(
-                answer,
-                caller -> {
-                    requireDescribe(caller);
-                    return CompletableFuture.completedStage(quorum());
-                });
-    }
-
-    private DescribeQuorumResponse quorum() {
-        var status = context.metadata().status();
-        var response =
-                DescribeQuorumResponse.newBuilder()
-                        .setTerm(status.term())
-                        .setCommittedIndex(status.commitIndex())
-                        .setAppliedIndex(status.appliedIndex());
-        status.leaderId().ifPresent(response::setLeaderId);
-        for (var voter : status.voters()) {
-            var view =
-                    QuorumVoter.newBuilder()
-                            .setNodeId(voter.nodeId())
-                            .setPeerId(voter.nodeId() + "-" + voter.directoryId())
-                            .setAddress(voter.address());
-            if (voter.nodeId() == status.nodeId()) {
-                view.setMatchIndex(status.appliedIndex());
-            }
-            response.addVoters(view);
-        }
-        return response.build();
+        calls.answer(answer, caller -> quorum.describe(caller).thenApply(QuorumQueries::response));
     }
 
     @Override

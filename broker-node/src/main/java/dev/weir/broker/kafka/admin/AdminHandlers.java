@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminRoom;
+import dev.weir.broker.admin.QuorumReplication;
 import dev.weir.broker.admin.ReplicaUsages;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handlers;
@@ -41,12 +42,14 @@ import java.util.List;
 /// @param access what callers may do
 /// @param node the cluster as the clients are to see it
 /// @param usages what this node's replicas take
+/// @param quorum reports the replication of the metadata log
 /// @param directories of this node, in the order in which it registers them
 public record AdminHandlers(
         AdminRoom room,
         Access access,
         NodeView node,
         ReplicaUsages usages,
+        QuorumReplication quorum,
         List<Path> directories) {
 
     public void serve(Handlers handlers) {
@@ -103,7 +106,7 @@ public record AdminHandlers(
                 .serve(
                         Api.DESCRIBE_QUORUM,
                         DescribeQuorumRequestData::new,
-                        new DescribeQuorumHandler(usages.metadata()::status, access))
+                        new DescribeQuorumHandler(quorum))
                 .serve(Api.UNREGISTER_BROKER, UnregisterBrokerRequestData::new, this::unregister)
                 .serve(
                         Api.ELECT_LEADERS,

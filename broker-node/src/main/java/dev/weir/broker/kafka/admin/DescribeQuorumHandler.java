@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.admin.QuorumReplication;
+import dev.weir.broker.admin.QuorumReplication.Description;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
-import dev.weir.broker.security.Access;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.metadata.quorum.QuorumStatus;
 
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
@@ -17,67 +17,92 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.Node;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
+import org.apache.kafka.common.protocol.Errors;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
-/// Who votes in the metadata quorum. Only the node that is asked knows how far it is itself.
+/// Handles `DescribeQuorum` (KIP-595, KIP-836): the voters and observers of the metadata quorum
+/// with their replication progress. Any node returns the leader's view.
 public final class DescribeQuorumHandler implements Handler<DescribeQuorumRequestData> {
 
     private static final String LOG = "__cluster_metadata";
 
+    private static final int FIRST_WITH_TIMESTAMPS = 1;
+
     /// From which version on an answer names directories and addresses.
     private static final int FIRST_WITH_NODES = 2;
 
-    private final Supplier<QuorumStatus> status;
-    private final Access access;
+    private final QuorumReplication quorum;
 
-    public DescribeQuorumHandler(Supplier<QuorumStatus> status, Access access) {
-        this.status = status;
-        this.access = access;
+    public DescribeQuorumHandler(QuorumReplication quorum) {
+        this.quorum = quorum;
     }
 
     @Override
     public void handle(DescribeQuorumRequestData request, Call call) {
         new Parts<DescribeQuorumRequestData, DescribeQuorumResponseData>(
-                        _ -> {
-                            access.requireCluster(call.caller(), Operation.DESCRIBE);
-                            return CompletableFuture.completedStage(
-                                    answer(status.get(), call.version()));
-                        },
-                        (_, why) ->
-                                new DescribeQuorumResponseData()
-                                        .setErrorCode(why.code())
-                                        .setErrorMessage(why.message()))
+                        _ ->
+                                quorum.describe(call.caller())
+                                        .thenApply(
+                                                described -> response(described, call.version())),
+                        (_, why) -> error(why))
                 .answer(call, List.of(request), List::getFirst);
     }
 
-    private static DescribeQuorumResponseData answer(QuorumStatus status, short version) {
-        var voters = new ArrayList<ReplicaState>();
-        var answer = new DescribeQuorumResponseData().setErrorMessage(null);
-        for (var voter : status.voters()) {
-            boolean isHere = voter.nodeId() == status.nodeId();
-            var state =
-                    new ReplicaState()
-                            .setReplicaId(voter.nodeId())
-                            .setLogEndOffset(isHere ? status.appliedIndex() : -1);
-            voters.add(state);
-            if (version >= FIRST_WITH_NODES) {
-                state.setReplicaDirectoryId(Ids.kafka(voter.directoryId()));
-                answer.nodes().add(node(voter));
-            }
+    private static DescribeQuorumResponseData error(Refused why) {
+        return new DescribeQuorumResponseData()
+                .setErrorCode(why.code())
+                .setErrorMessage(why.message());
+    }
+
+    private static DescribeQuorumResponseData response(Description quorum, short version) {
+        if (quorum.leader().isEmpty()) {
+            return error(
+                    new Refused(
+                            Errors.REQUEST_TIMED_OUT,
+                            "cannot describe the metadata quorum: no leader responded; retry, or"
+                                + " run 'weir cluster quorum' for this node's view"));
         }
+        var leader = quorum.leader().get();
+        var response = new DescribeQuorumResponseData().setErrorMessage(null);
         var partition =
                 new PartitionData()
                         .setErrorMessage(null)
-                        .setLeaderId(status.leaderId().orElse(-1))
-                        .setLeaderEpoch((int) status.term())
-                        .setHighWatermark(status.commitIndex())
-                        .setCurrentVoters(voters);
-        answer.topics().add(new TopicData().setTopicName(LOG).setPartitions(List.of(partition)));
-        return answer;
+                        .setLeaderId(quorum.status().leaderId().orElseThrow())
+                        .setLeaderEpoch((int) leader.term())
+                        .setHighWatermark(leader.commitIndex() + 1);
+        long nowMs = System.currentTimeMillis();
+        for (var voter : quorum.status().voters()) {
+            var state = state(quorum, voter.nodeId(), version, nowMs);
+            partition.currentVoters().add(state);
+            if (version >= FIRST_WITH_NODES) {
+                state.setReplicaDirectoryId(Ids.kafka(voter.directoryId()));
+                response.nodes().add(node(voter));
+            }
+        }
+        quorum.observerIds()
+                .forEach(
+                        nodeId -> partition.observers().add(state(quorum, nodeId, version, nowMs)));
+        response.topics().add(new TopicData().setTopicName(LOG).setPartitions(List.of(partition)));
+        return response;
+    }
+
+    /// Converts an inclusive Raft index to Kafka's exclusive offset. Unknown values are -1. The
+    /// time at which a lagging replica was last caught up is not tracked.
+    private static ReplicaState state(Description quorum, int nodeId, short version, long nowMs) {
+        var state = new ReplicaState().setReplicaId(nodeId).setLogEndOffset(-1);
+        var progress = quorum.progressOf(nodeId).orElse(null);
+        if (progress == null) {
+            return state;
+        }
+        state.setLogEndOffset(progress.matchIndex() + 1);
+        if (version >= FIRST_WITH_TIMESTAMPS) {
+            state.setLastFetchTimestamp(nowMs - progress.contactAgeMs());
+            if (progress.matchIndex() >= quorum.leader().orElseThrow().commitIndex()) {
+                state.setLastCaughtUpTimestamp(state.lastFetchTimestamp());
+            }
+        }
+        return state;
     }
 
     private static Node node(QuorumStatus.VoterStatus voter) {
