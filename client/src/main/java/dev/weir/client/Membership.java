@@ -14,7 +14,6 @@ import dev.weir.client.core.GroupPartition;
 import dev.weir.client.core.MemberEffect;
 import dev.weir.client.core.MembershipEnd;
 
-import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
@@ -234,7 +233,8 @@ final class Membership {
         if (call == null) {
             return;
         }
-        MetadataServiceGrpc.newStub(nodes.channel(call.node))
+        var node = call.node;
+        MetadataServiceGrpc.newStub(nodes.channel(node))
                 .withDeadlineAfter(ANSWER_MS, TimeUnit.MILLISECONDS)
                 .getServerInfo(
                         GetServerInfoRequest.getDefaultInstance(),
@@ -247,9 +247,7 @@ final class Membership {
                             @Override
                             public void onError(Throwable failure) {
                                 // A refusal is an answer; a broken connection ends the stream too.
-                                answered(
-                                        Status.fromThrowable(failure).getCode()
-                                                != Status.Code.DEADLINE_EXCEEDED);
+                                answered(!nodes.isUnresponsive(node, failure));
                             }
 
                             @Override

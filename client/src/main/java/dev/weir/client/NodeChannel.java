@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.ClusterHeader;
 
 import io.grpc.CallOptions;
@@ -27,6 +28,7 @@ final class NodeChannel extends ManagedChannel {
     private final ManagedChannel channel;
     private final HomeCluster home;
     private final BiConsumer<String, String> onStranger;
+    private final ActivityInterceptor connection = new ActivityInterceptor();
 
     /// @param onStranger told the address and what was found there
     NodeChannel(
@@ -40,9 +42,15 @@ final class NodeChannel extends ManagedChannel {
         this.onStranger = onStranger;
     }
 
+    /// Returns whether any byte has arrived after `sinceNs`, a value of [System#nanoTime].
+    boolean hasReceivedSince(long sinceNs) {
+        return connection.activity().hasReceivedSince(sinceNs);
+    }
+
     @Override
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
-        return new SimpleForwardingClientCall<>(channel.newCall(method, options)) {
+        return new SimpleForwardingClientCall<>(
+                connection.interceptCall(method, options, channel)) {
             @Override
             public void start(Listener<A> listener, Metadata headers) {
                 var id = home.id();

@@ -7,6 +7,7 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 
@@ -43,11 +44,14 @@ final class Nodes implements AutoCloseable {
     /// How often to look whether the cluster answers where somebody else, or nobody, did.
     private static final long LOOK_AGAIN_MS = 5_000;
 
+    /// A connection that delivered bytes this recently is slow or busy, but not dead.
+    private static final long ACTIVE_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final ConnectionConfig config;
     private final List<String> bootstrap;
     private final LeaderRouting routing;
     private final Function<String, ManagedChannel> connect;
-    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<String, NodeChannel> channels = new ConcurrentHashMap<>();
     private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
     private final List<Runnable> onReachable = new CopyOnWriteArrayList<>();
     private final List<Runnable> onClosing = new CopyOnWriteArrayList<>();
@@ -138,6 +142,29 @@ final class Nodes implements AutoCloseable {
         complain(address);
     }
 
+    /// Handles a short call that did not reach a node or got no response. The node counts as
+    /// [#failed] unless the call only waited behind other data, see [#isUnresponsive].
+    void callFailed(String address, Throwable failure) {
+        if (!isTimeout(failure) || isUnresponsive(address, failure)) {
+            failed(address);
+        }
+    }
+
+    /// Returns whether a call timed out on a connection that delivers nothing. On a slow link, a
+    /// call can time out behind a large message although the node works.
+    boolean isUnresponsive(String address, Throwable failure) {
+        return isTimeout(failure) && !hasReceivedSince(address, System.nanoTime() - ACTIVE_NS);
+    }
+
+    private static boolean isTimeout(Throwable failure) {
+        return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
+    }
+
+    private boolean hasReceivedSince(String address, long sinceNs) {
+        var channel = channels.get(address);
+        return channel != null && channel.hasReceivedSince(sinceNs);
+    }
+
     /// Somebody else answers at an address.
     private void onStranger(String address, String what) {
         if (isClosed) {
@@ -161,18 +188,21 @@ final class Nodes implements AutoCloseable {
     /// Says that a node owes an answer for long. Finds out, beside the traffic, whether it takes a
     /// connection; if none comes about the ones that stand are dead too, and all calls on them fail
     /// now: the kernel would hold on to them for seconds. The same if something takes connections
-    /// there that never answered, and does not now.
+    /// there that never answered, and does not now. Bytes that arrive meanwhile clear the
+    /// suspicion: on a saturated link, the new connection waits in the same queue as the data.
     void suspect(String address) {
         if (isClosed || !suspected.add(address)) {
             return;
         }
+        long suspectedAtNs = System.nanoTime();
         var unused =
                 Thread.ofVirtual()
                         .name("weir-client-suspect")
                         .start(
                                 () -> {
                                     try {
-                                        if (isOutOfReach.test(address) || isDumb(address)) {
+                                        if ((isOutOfReach.test(address) || isDumb(address))
+                                                && !hasReceivedSince(address, suspectedAtNs)) {
                                             giveUp(address);
                                         }
                                     } finally {

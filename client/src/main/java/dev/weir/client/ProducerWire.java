@@ -250,7 +250,7 @@ final class ProducerWire implements SenderLoop.Wire {
 
     private @Nullable RuntimeException refusal(String address, ClientException failure) {
         if (failure instanceof ClientException.Unreachable) {
-            nodes.failed(address);
+            nodes.callFailed(address, failure);
         } else if (StatusMapping.isOfTheNode(failure)) {
             nodes.next(address);
         }

@@ -90,7 +90,7 @@ final class SilenceWatch {
                             public void onError(Throwable t) {
                                 if (StatusMapping.toException(t)
                                         instanceof ClientException.Unreachable) {
-                                    nodes.failed(address);
+                                    nodes.callFailed(address, t);
                                 }
                             }
 

@@ -40,6 +40,7 @@ final class TestPeer implements ReplicaInbox, LinkMeters, AutoCloseable {
 
     final ConcurrentLinkedQueue<Received> received = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Broken> broken = new ConcurrentLinkedQueue<>();
+    final AtomicInteger slowTransfers = new AtomicInteger();
     final AtomicInteger links = new AtomicInteger();
     final AtomicLong pushedBytes = new AtomicLong();
     final Map<Lane, MemoryBudget> budgets = new EnumMap<>(Lane.class);
@@ -148,6 +149,11 @@ final class TestPeer implements ReplicaInbox, LinkMeters, AutoCloseable {
     public void linkBroken(int node, Lane lane, PartitionId partition) {
         broken.add(new Broken(node, lane, partition));
         onBroken.run();
+    }
+
+    @Override
+    public void slowTransfer(int node, Lane lane, PartitionId partition) {
+        slowTransfers.incrementAndGet();
     }
 
     @Override

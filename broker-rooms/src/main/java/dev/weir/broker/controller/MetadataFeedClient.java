@@ -5,6 +5,8 @@ import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
+import dev.weir.client.net.ActivityInterceptor;
+import dev.weir.client.net.TransferProgress;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -110,8 +112,13 @@ final class MetadataFeedClient implements AutoCloseable {
     /// A process that is stopped keeps its connections.
     private void leaveTheSilent() {
         var open = feed;
-        if (open != null
-                && System.nanoTime() - open.heardAtNs > TimeUnit.MILLISECONDS.toNanos(SILENT_MS)) {
+        if (open == null) {
+            return;
+        }
+        if (open.progress.hasAdvanced()) {
+            open.heardAtNs = open.connection.activity().receivedAtNs();
+        }
+        if (System.nanoTime() - open.heardAtNs > TimeUnit.MILLISECONDS.toNanos(SILENT_MS)) {
             ended(open, "it says nothing");
         }
     }
@@ -146,6 +153,7 @@ final class MetadataFeedClient implements AutoCloseable {
         var next = new Feed(address, channels.apply(address));
         feed = next;
         MetadataFeedServiceGrpc.newStub(next.channel)
+                .withInterceptors(next.connection)
                 .feedMetadata(
                         FeedMetadataRequest.newBuilder()
                                 .setNodeId(nodeId)
@@ -247,6 +255,8 @@ final class MetadataFeedClient implements AutoCloseable {
 
         private final Endpoint address;
         private final ManagedChannel channel;
+        private final ActivityInterceptor connection = new ActivityInterceptor();
+        private final TransferProgress progress = new TransferProgress(connection::activity);
         private final ImageStreams.Assembly assembly = new ImageStreams.Assembly();
         private @Nullable ClientCallStreamObserver<FeedMetadataRequest> call;
         private boolean hasFed;

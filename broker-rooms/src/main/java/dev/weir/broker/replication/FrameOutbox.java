@@ -53,6 +53,7 @@ final class FrameOutbox {
     private boolean ended;
     private boolean gateClosed;
     private boolean signDue;
+    private boolean receivingDue;
     private boolean sentSinceTick;
 
     /// The stream that sends through this outbox.
@@ -116,6 +117,14 @@ final class FrameOutbox {
         synchronized (queue) {
             signDue = !sentSinceTick;
             sentSinceTick = false;
+        }
+        drain();
+    }
+
+    /// Sends [Frame#RECEIVING] ahead of the queued messages.
+    void reportReceiving() {
+        synchronized (queue) {
+            receivingDue = true;
         }
         drain();
     }
@@ -185,6 +194,10 @@ final class FrameOutbox {
     private @Nullable Frame next() {
         if (!open || !call.isReady()) {
             return null;
+        }
+        if (receivingDue) {
+            receivingDue = false;
+            return Frame.RECEIVING;
         }
         if (queue.isEmpty()) {
             boolean sign = signDue;

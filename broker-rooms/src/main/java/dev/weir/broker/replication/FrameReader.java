@@ -3,6 +3,7 @@ package dev.weir.broker.replication;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
 
 import dev.weir.api.internal.v1.Ack;
 import dev.weir.api.internal.v1.Diverged;
@@ -68,15 +69,23 @@ final class FrameReader {
     /// @throws IOException if the bytes are no frame of that side
     Frame read() throws IOException {
         Hello hello = null;
+        boolean isReceiving = false;
         var messages = new ArrayList<Addressed>(1);
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag >>> 3) {
                 case ReplicateRequest.HELLO_FIELD_NUMBER -> hello = readHello();
                 case ReplicateRequest.MESSAGES_FIELD_NUMBER -> messages.add(readMessage());
+                case ReplicateRequest.RECEIVING_FIELD_NUMBER -> {
+                    if (from == From.FOLLOWER && (tag & 7) == WireFormat.WIRETYPE_VARINT) {
+                        isReceiving = in.readBool();
+                    } else {
+                        in.skipField(tag);
+                    }
+                }
                 default -> in.skipField(tag);
             }
         }
-        return new Frame(hello, List.copyOf(messages), bytes.length);
+        return new Frame(hello, List.copyOf(messages), bytes.length, isReceiving);
     }
 
     private Hello readHello() throws IOException {

@@ -54,6 +54,11 @@ final class FrameWriter {
         for (var addressed : frame.messages()) {
             size += nested(MESSAGES, size(addressed));
         }
+        if (frame.isReceiving()) {
+            size +=
+                    CodedOutputStream.computeBoolSize(
+                            ReplicateRequest.RECEIVING_FIELD_NUMBER, true);
+        }
         return size;
     }
 
@@ -70,6 +75,9 @@ final class FrameWriter {
             out.writeTag(MESSAGES, 2);
             out.writeUInt32NoTag(size(addressed));
             write(out, target, addressed);
+        }
+        if (frame.isReceiving()) {
+            out.writeBool(ReplicateRequest.RECEIVING_FIELD_NUMBER, true);
         }
         out.flush();
     }

@@ -6,7 +6,10 @@ import com.google.rpc.Code;
 import com.google.rpc.ErrorInfo;
 
 import dev.weir.api.internal.v1.ReplicationServiceGrpc;
+import dev.weir.client.net.ConnectionActivity;
 
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
@@ -57,7 +60,7 @@ final class IncomingLinks {
                         .addMethod(Replication.METHOD)
                         .build();
         return ServerServiceDefinition.builder(descriptor)
-                .addMethod(Replication.METHOD, ServerCalls.asyncBidiStreamingCall(this::open))
+                .addMethod(Replication.METHOD, this::startCall)
                 .build();
     }
 
@@ -93,8 +96,15 @@ final class IncomingLinks {
         return new ArrayList<>(streams.values());
     }
 
-    private StreamObserver<Frame> open(StreamObserver<Frame> response) {
-        var call = new Call((ServerCallStreamObserver<Frame>) response);
+    private ServerCall.Listener<Frame> startCall(ServerCall<Frame, Frame> call, Metadata headers) {
+        var connection = ConnectionActivity.of(call.getAttributes());
+        return ServerCalls.<Frame, Frame>asyncBidiStreamingCall(out -> open(out, connection))
+                .startCall(call, headers);
+    }
+
+    private StreamObserver<Frame> open(
+            StreamObserver<Frame> response, ConnectionActivity connection) {
+        var call = new Call((ServerCallStreamObserver<Frame>) response, connection);
         call.start();
         return call;
     }
@@ -103,10 +113,12 @@ final class IncomingLinks {
     private final class Call implements StreamObserver<Frame>, LinkStream.Side {
 
         private final ServerCallStreamObserver<Frame> out;
+        private final ConnectionActivity connection;
         private volatile @Nullable LinkStream stream;
         private int silentTicks;
 
-        Call(ServerCallStreamObserver<Frame> out) {
+        Call(ServerCallStreamObserver<Frame> out, ConnectionActivity connection) {
+            this.connection = connection;
             this.out = out;
         }
 
@@ -143,6 +155,16 @@ final class IncomingLinks {
         @Override
         public String role() {
             return "leading";
+        }
+
+        @Override
+        public boolean isFollower() {
+            return false;
+        }
+
+        @Override
+        public ConnectionActivity connection() {
+            return connection;
         }
 
         @Override

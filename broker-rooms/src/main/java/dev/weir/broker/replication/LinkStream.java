@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
+import dev.weir.client.net.ConnectionActivity;
+import dev.weir.client.net.TransferProgress;
 import dev.weir.log.PartitionId;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
@@ -21,7 +23,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// It ends once, for whatever reason, and then tells every partition that used it. A peer that says
 /// nothing for [#SILENT_TICKS_MAX] ticks is taken for dead; ticks that this process slept through
-/// count once, and those in which it did not listen do not count.
+/// count once, and those in which it did not listen do not count. Bytes of an incomplete frame are
+/// a sign of life. When a follower spends a whole tick receiving one frame, the partitions on both
+/// sides are notified, because their own timeouts would otherwise expire behind that frame.
 ///
 /// **Threading:** inbound frames come one at a time; everything else on any thread.
 final class LinkStream implements FrameOutbox.Owner {
@@ -45,6 +49,7 @@ final class LinkStream implements FrameOutbox.Owner {
     private final CallStreamObserver<Frame> call;
     private final Side side;
     private final FrameOutbox outbox;
+    private final TransferProgress progress;
     private final Set<PartitionId> users = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile @Nullable UUID peerIncarnation;
@@ -64,6 +69,12 @@ final class LinkStream implements FrameOutbox.Owner {
         /// What this node does on the stream, for people.
         String role();
 
+        /// Whether this node is the follower on the stream.
+        boolean isFollower();
+
+        /// The connection that carries the stream.
+        ConnectionActivity connection();
+
         /// The stream will end: it is no longer to be found.
         void onEnd(LinkStream stream);
 
@@ -77,6 +88,7 @@ final class LinkStream implements FrameOutbox.Owner {
         this.call = call;
         this.side = side;
         this.outbox = new FrameOutbox(call, this, context.meters());
+        this.progress = new TransferProgress(side::connection);
     }
 
     /// Both sides have said who they are: messages go out.
@@ -132,6 +144,9 @@ final class LinkStream implements FrameOutbox.Owner {
     /// Takes a frame, and asks for the next one when there is room.
     void received(Frame frame) {
         heard = true;
+        if (frame.isReceiving()) {
+            notifySlowTransfer();
+        }
         int held = pushes(frame) > 0 ? frame.heldBytes() : 0;
         if (held == 0) {
             deliver(frame, 0);
@@ -232,9 +247,16 @@ final class LinkStream implements FrameOutbox.Owner {
     }
 
     private void watchOver() {
+        boolean hasAdvanced = progress.hasAdvanced();
         if (paused || heard) {
             heard = false;
             silentTicks = 0;
+        } else if (hasAdvanced) {
+            silentTicks = 0;
+            if (side.isFollower()) {
+                outbox.reportReceiving();
+                notifySlowTransfer();
+            }
         } else if (++silentTicks >= SILENT_TICKS_MAX) {
             end("silence for " + SILENT_TICKS_MAX * TICK_MS + " ms", null);
             return;
@@ -247,6 +269,10 @@ final class LinkStream implements FrameOutbox.Owner {
         if (outbox.admits()) {
             context.gate(peer).open();
         }
+    }
+
+    private void notifySlowTransfer() {
+        users.forEach(user -> context.inbox().slowTransfer(peer.node(), peer.lane(), user));
     }
 
     @Override

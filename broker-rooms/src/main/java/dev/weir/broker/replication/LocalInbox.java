@@ -47,6 +47,11 @@ public final class LocalInbox implements ReplicaInbox {
         find(partition).ifPresent(replica -> replica.linkBroken(node, lane));
     }
 
+    @Override
+    public void slowTransfer(int node, Lane lane, PartitionId partition) {
+        find(partition).ifPresent(replica -> replica.slowTransfer(node, lane));
+    }
+
     private Optional<LocalPartition> find(PartitionId partition) {
         return partitions
                 .find(partition)

@@ -2,6 +2,8 @@
 package dev.weir.broker.replication;
 
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.client.net.ActivityInterceptor;
+import dev.weir.client.net.ConnectionActivity;
 import dev.weir.metadata.name.Endpoint;
 
 import io.grpc.CallOptions;
@@ -225,6 +227,7 @@ final class OutgoingLink {
 
         private final Endpoint address;
         private final ManagedChannel channel;
+        private final ActivityInterceptor connection = new ActivityInterceptor();
         private @Nullable ClientCallStreamObserver<Frame> call;
         private @Nullable LinkStream stream;
 
@@ -235,9 +238,10 @@ final class OutgoingLink {
             this.address = address;
             this.channel = channels.open(address);
             ClientCalls.asyncBidiStreamingCall(
-                    channel.newCall(
+                    connection.interceptCall(
                             Replication.METHOD,
-                            CallOptions.DEFAULT.withOnReadyThreshold(Replication.READY_BYTES)),
+                            CallOptions.DEFAULT.withOnReadyThreshold(Replication.READY_BYTES),
+                            channel),
                     this);
         }
 
@@ -321,6 +325,16 @@ final class OutgoingLink {
         @Override
         public String role() {
             return "following";
+        }
+
+        @Override
+        public boolean isFollower() {
+            return true;
+        }
+
+        @Override
+        public ConnectionActivity connection() {
+            return connection.activity();
         }
 
         @Override

@@ -18,4 +18,8 @@ public interface ReplicaInbox {
     /// The stream that the partition used with that node ended: messages may be lost. Only
     /// enqueues.
     void linkBroken(int node, Lane lane, PartitionId partition);
+
+    /// Reports that a frame from the leader is arriving slowly on the stream that the partition
+    /// uses with that node. Called on both nodes, every 400 ms during the transfer. Only enqueues.
+    void slowTransfer(int node, Lane lane, PartitionId partition);
 }

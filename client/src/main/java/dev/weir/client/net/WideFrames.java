@@ -141,6 +141,8 @@ public final class WideFrames {
             if (isServer) {
                 ctx.pipeline().addBefore(ctx.name(), null, new FlushesTogether());
             }
+            ctx.pipeline()
+                    .addBefore(ctx.name(), null, ConnectionActivity.handler(connection, isServer));
             ctx.pipeline().addBefore(ctx.name(), null, new Announcer(connection));
             ctx.pipeline().replace(this, null, negotiation);
         }

@@ -36,6 +36,9 @@ final class FollowerSession {
 
     private long markMs;
 
+    /// The last time at which it reported progress on a large message.
+    private long receivingMs;
+
     private long spokenToMs;
 
     /// From where this log lacks what the follower knows to be committed, and keeps; or `UNKNOWN`.
@@ -50,6 +53,7 @@ final class FollowerSession {
     FollowerSession(int nodeId, long logEnd, long nowMs) {
         this.nodeId = nodeId;
         caughtUpMs = nowMs;
+        receivingMs = nowMs;
         mark = logEnd;
         markMs = nowMs;
     }
@@ -199,5 +203,13 @@ final class FollowerSession {
 
     long caughtUpMs() {
         return caughtUpMs;
+    }
+
+    void receiving(long nowMs) {
+        receivingMs = nowMs;
+    }
+
+    long receivingMs() {
+        return receivingMs;
     }
 }

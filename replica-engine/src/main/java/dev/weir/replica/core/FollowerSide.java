@@ -20,6 +20,13 @@ final class FollowerSide implements Side {
     /// How long the first answer to a session is waited for.
     static final long FIRST_ANSWER_MS = 500;
 
+    /// The limit to which that timeout doubles while responses arrive too late.
+    static final long FIRST_ANSWER_MAX_MS = 32_000;
+
+    /// How long a [ReplicaEvent.SlowTransfer] postpones that timeout. It spans the gap between the
+    /// events of two consecutive messages.
+    static final long SLOW_TRANSFER_MS = 1_500;
+
     /// Pause after the first failure; it doubles with each one that follows.
     static final long BACKOFF_MIN_MS = 50;
 
@@ -63,6 +70,10 @@ final class FollowerSide implements Side {
     private long leaderHighWatermark;
     private long actAtMs;
     private int failures;
+    private long firstAnswerTimeoutMs = FIRST_ANSWER_MS;
+
+    /// A session timed out, and no late response to it has arrived yet.
+    private boolean hasTimedOut;
 
     /// How often in a row the leader would have had committed records cut here.
     private int refusedCuts;
@@ -101,7 +112,7 @@ final class FollowerSide implements Side {
         lane = newLane;
         accepted = false;
         ackDue = false;
-        actAtMs = context.nowMs() + FIRST_ANSWER_MS;
+        actAtMs = context.nowMs() + firstAnswerTimeoutMs;
         var end = context.ends().appended();
         var isEmpty = end == context.log().logStartOffset();
         context.emit(
@@ -170,6 +181,11 @@ final class FollowerSide implements Side {
                     fail();
                 }
             }
+            case ReplicaEvent.SlowTransfer(int node, Lane slow) -> {
+                if (node == leaderId && slow == lane) {
+                    extendFirstAnswerTimeout(SLOW_TRANSFER_MS);
+                }
+            }
             case ReplicaEvent.FeedBroken _, ReplicaEvent.IsrAnswered _ -> {
                 // Of an earlier leadership.
             }
@@ -183,6 +199,9 @@ final class FollowerSide implements Side {
         }
         if (fromNode != leaderId || !message.session().equals(session)) {
             Refusals.drop(message, context);
+            if (fromNode == leaderId && hasTimedOut) {
+                onLateAnswer();
+            }
             return;
         }
         switch ((ReplicaMessage.ToFollower) message) {
@@ -194,6 +213,20 @@ final class FollowerSide implements Side {
     }
 
     // ---- the first answer
+
+    /// The link needs longer than the timeout. With a fixed timeout, the pushes of abandoned
+    /// sessions would keep it full, and no session would ever be answered in time.
+    private void onLateAnswer() {
+        hasTimedOut = false;
+        firstAnswerTimeoutMs = Math.min(2 * firstAnswerTimeoutMs, FIRST_ANSWER_MAX_MS);
+        extendFirstAnswerTimeout(firstAnswerTimeoutMs);
+    }
+
+    private void extendFirstAnswerTimeout(long timeoutMs) {
+        if (session != null && !accepted) {
+            actAtMs = Math.max(actAtMs, context.nowMs() + timeoutMs);
+        }
+    }
 
     private void onDiverged(ReplicaMessage.Diverged diverged) {
         if (accepted) {
@@ -289,6 +322,8 @@ final class FollowerSide implements Side {
     /// A push is in the log.
     private void accept(ReplicaMessage.Push push) {
         accepted = true;
+        hasTimedOut = false;
+        firstAnswerTimeoutMs = FIRST_ANSWER_MS;
         failures = 0;
         refusedCuts = 0;
         var end = context.ends().appended();
@@ -358,6 +393,7 @@ final class FollowerSide implements Side {
         if (session == null) {
             open(laneByIsr());
         } else {
+            hasTimedOut = true;
             fail();
         }
     }

@@ -21,6 +21,11 @@ final class LeaderSessions {
     /// How often a follower is told that its session is over.
     static final long REFUSE_MS = 1_000;
 
+    /// A member of the ISR that is receiving a large batch may be behind for this multiple of the
+    /// lag time. The default comes to Kafka's 30 s, enough for 32 MiB at 10 Mbit/s. There is a
+    /// limit because the high watermark waits for the member.
+    static final int SLOW_TRANSFER_LAG_FACTOR = 3;
+
     private final ReplicaContext context;
     private final int leaderEpoch;
     private final TreeMap<Integer, FollowerSession> followers = new TreeMap<>();
@@ -269,12 +274,26 @@ final class LeaderSessions {
                 follower.end(context.durability()), context.ends().appended(), context.nowMs());
     }
 
+    /// Restarts the lag time of an ISR member, within [#SLOW_TRANSFER_LAG_FACTOR].
+    void onSlowTransfer(int node, Lane lane) {
+        var follower = followers.get(node);
+        if (follower != null
+                && follower.isFed()
+                && follower.lane() == lane
+                && context.committed().isr().contains(node)) {
+            follower.receiving(context.nowMs());
+        }
+    }
+
     /// Whether a follower has been behind for longer than it may.
     boolean isLagging(int nodeId) {
         var follower = followers.get(nodeId);
-        return follower != null
-                && isBehind(follower)
-                && context.nowMs() - follower.caughtUpMs() > context.limits().lagTimeMaxMs();
+        if (follower == null || !isBehind(follower)) {
+            return false;
+        }
+        long maxMs = context.limits().lagTimeMaxMs();
+        return context.nowMs() - Math.max(follower.caughtUpMs(), follower.receivingMs()) > maxMs
+                || (context.nowMs() - follower.caughtUpMs()) / SLOW_TRANSFER_LAG_FACTOR > maxMs;
     }
 
     private boolean isBehind(FollowerSession follower) {

@@ -56,6 +56,8 @@ final class LeaderSide implements Side {
             case ReplicaEvent.Received(int fromNode, ReplicaMessage message) ->
                     onMessage(fromNode, message);
             case ReplicaEvent.LinkBroken(int node, Lane lane) -> sessions.onLinkBroken(node, lane);
+            case ReplicaEvent.SlowTransfer(int node, Lane lane) ->
+                    sessions.onSlowTransfer(node, lane);
             case ReplicaEvent.FeedBroken(int follower, SessionId session) ->
                     sessions.onFeedBroken(follower, session);
             case ReplicaEvent.IsrAnswered(long proposalNumber, IsrOutcome outcome) ->

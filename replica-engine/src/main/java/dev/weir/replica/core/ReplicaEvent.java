@@ -95,6 +95,11 @@ public sealed interface ReplicaEvent {
     /// The stream that carried a lane to or from a node broke: what was on its way may be lost.
     record LinkBroken(int node, Lane lane) implements OfReplication {}
 
+    /// The follower is still receiving one large message on a lane that it shares with `node`, and
+    /// all later messages of the leader wait behind it. Both replicas get this event about every
+    /// 400 ms while bytes keep arriving.
+    record SlowTransfer(int node, Lane lane) implements OfReplication {}
+
     /// A feed cannot go on, because the log no longer holds what comes next or cannot be read.
     record FeedBroken(int follower, SessionId session) implements OfReplication {}
 

@@ -344,6 +344,11 @@ public final class LocalPartition implements Partition {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.LinkBroken(node, lane)));
     }
 
+    /// Reports a [ReplicaEvent.SlowTransfer].
+    public void slowTransfer(int node, Lane lane) {
+        mailbox.post(new PartitionTask.Step(new ReplicaEvent.SlowTransfer(node, lane)));
+    }
+
     /// The controller's answer to a proposed in-sync set.
     public void isrAnswered(long proposalNumber, IsrOutcome outcome) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.IsrAnswered(proposalNumber, outcome)));

@@ -54,6 +54,7 @@ final class PushFeed {
     private long unackedBytes;
     private long nextOffset;
     private boolean pushDue = true;
+    private boolean hasPushed;
     private boolean waitsForLink;
     private boolean waitsForRead;
     private boolean waitsForTurn;
@@ -266,6 +267,11 @@ final class PushFeed {
     }
 
     private void push(ReplicaView view, PushedBatches batches, long endOffset) {
+        if (!hasPushed && batches.sizeBytes() > PUSH_BYTES) {
+            // The first push confirms the session, and the follower waits only briefly for it.
+            push(view, PushedBatches.NONE, nextOffset);
+        }
+        hasPushed = true;
         if (batches.sizeBytes() > 0) {
             unacked.add(new Unacked(endOffset, batches.sizeBytes()));
             unackedBytes += batches.sizeBytes();

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /// The follower's side: sessions, truncation, pushes, acknowledgements.
@@ -122,6 +123,51 @@ class FollowerSideTest {
         follower.tick(FollowerSide.BACKOFF_MIN_MS);
 
         assertThat(opened().session().number()).isGreaterThan(first.session().number());
+    }
+
+    @Test
+    void keepsWaitingForFirstAnswerDuringSlowTransfer() {
+        var session = follow(Durability.FSYNC, true).session();
+
+        for (int i = 0; i < 200; i++) {
+            follower.tick(400);
+            follower.step(new ReplicaEvent.SlowTransfer(OTHER, Lane.IN_SYNC));
+        }
+        push(session, 9, 1, 2);
+
+        assertThat(opensNothing()).isTrue();
+        assertThat(logEnd()).isEqualTo(10);
+    }
+
+    @Test
+    void ignoresSlowTransferOfOtherNodeOrLane() {
+        follow(Durability.FSYNC, true);
+
+        follower.step(new ReplicaEvent.SlowTransfer(3, Lane.IN_SYNC));
+        follower.step(new ReplicaEvent.SlowTransfer(OTHER, Lane.CATCHING_UP));
+        follower.tick(FollowerSide.FIRST_ANSWER_MS);
+        follower.tick(FollowerSide.BACKOFF_MIN_MS);
+
+        opened();
+    }
+
+    @Test
+    void establishesSessionWhenEveryFirstAnswerTakesFiveSeconds() {
+        var answersAtMs = new TreeMap<Long, SessionId>();
+        answersAtMs.put(follower.nowMs + 5_000, follow(Durability.FSYNC, true).session());
+
+        for (int i = 0; i < 1_200 && logEnd() == 9; i++) {
+            follower.tick(50);
+            for (var open : follower.sent(ReplicaMessage.OpenSession.class)) {
+                answersAtMs.put(follower.nowMs + 5_000, open.session());
+            }
+            var answered = answersAtMs.remove(follower.nowMs);
+            if (answered != null) {
+                push(answered, 9, 1, 2);
+            }
+        }
+
+        assertThat(logEnd()).isEqualTo(10);
     }
 
     @Test

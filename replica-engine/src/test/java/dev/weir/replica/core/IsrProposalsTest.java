@@ -388,6 +388,37 @@ class IsrProposalsTest {
     }
 
     @Test
+    void keepsMemberThatReceivesLargeBatchForThreeLagTimes() {
+        allInSyncAndTwoRecords();
+        leader.ack(3, 7, 1, 2, 2);
+
+        for (int i = 0; i < 6; i++) {
+            leader.step(new ReplicaEvent.SlowTransfer(OTHER, Lane.IN_SYNC));
+            leader.tick(LAG_MS / 2);
+        }
+        assertThat(proposals()).isEmpty();
+        leader.step(new ReplicaEvent.SlowTransfer(OTHER, Lane.IN_SYNC));
+        leader.tick(50);
+
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
+
+    @Test
+    void removesMemberOneLagTimeAfterItsTransferStopped() {
+        allInSyncAndTwoRecords();
+        leader.ack(3, 7, 1, 2, 2);
+        leader.tick(LAG_MS / 2);
+        leader.step(new ReplicaEvent.SlowTransfer(OTHER, Lane.IN_SYNC));
+
+        leader.tick(LAG_MS);
+        assertThat(proposals()).isEmpty();
+        leader.step(new ReplicaEvent.SlowTransfer(OTHER, Lane.CATCHING_UP));
+        leader.tick(1);
+
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
+
+    @Test
     void theLagIsMeasuredOnTheEndThatTheHighWatermarkUses() {
         allInSyncAndTwoRecords();
         leader.ack(3, 7, 1, 2, 2);

@@ -10,7 +10,9 @@ import dev.weir.broker.net.ForwardHeaders;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.Principal;
+import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.OneCopyMarshaller;
+import dev.weir.client.net.TransferProgress;
 import dev.weir.log.PartitionId;
 
 import io.grpc.CallOptions;
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /// Reads batches from the replica of one certain node, whether it leads or follows: for what is
 /// damaged here. Seldom, so each read has a stream of its own.
@@ -37,7 +40,12 @@ public final class CopyReads {
             OneCopyMarshaller.forAnswers(FetchServiceGrpc.getFetchMethod(), FetchResponse.parser());
 
     private static final int SUBSCRIPTION = 1;
-    private static final long DEADLINE_MS = 2_000;
+
+    /// A read fails when its connection has delivered no data for this long.
+    private static final long SILENCE_MS = 2_000;
+
+    /// Bounds a read whose connection stays busy with other calls.
+    private static final long DEADLINE_MS = 60_000;
 
     private final PeerChannels peers;
 
@@ -56,9 +64,10 @@ public final class CopyReads {
             return CompletableFuture.failedFuture(
                     new IllegalStateException("node " + nodeId + " is not known"));
         }
+        var connection = new ActivityInterceptor();
         var marked =
                 ClientInterceptors.intercept(
-                        channel.get(), ForwardHeaders.marking(Principal.ANONYMOUS));
+                        channel.get(), ForwardHeaders.marking(Principal.ANONYMOUS), connection);
         var subscribe =
                 Subscribe.newBuilder()
                         .setSubscriptionId(SUBSCRIPTION)
@@ -79,6 +88,7 @@ public final class CopyReads {
                                                 DEADLINE_MS, TimeUnit.MILLISECONDS)),
                                 read));
         read.begin();
+        read.failWhenSilent(new TransferProgress(connection::activity));
         return read.answer;
     }
 
@@ -106,6 +116,21 @@ public final class CopyReads {
                                 .setGrantBytes(Math.max(1, subscribe.getMaxBytes()))
                                 .build());
             }
+        }
+
+        void failWhenSilent(TransferProgress progress) {
+            CompletableFuture.delayedExecutor(SILENCE_MS, TimeUnit.MILLISECONDS)
+                    .execute(
+                            () -> {
+                                if (answer.isDone()) {
+                                    return;
+                                }
+                                if (progress.hasAdvanced()) {
+                                    failWhenSilent(progress);
+                                } else {
+                                    end(new TimeoutException("no data for " + SILENCE_MS + " ms"));
+                                }
+                            });
         }
 
         @Override

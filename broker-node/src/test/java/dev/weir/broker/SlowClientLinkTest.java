@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.FetchedRecord;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.WeirClient;
+import dev.weir.client.net.NodeAddress;
+import dev.weir.client.net.WideFrames;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+
+/// The Java client on a link that needs seconds for one record. Its liveness probes, and any new
+/// connection, wait behind that record.
+class SlowClientLinkTest {
+
+    private static final int RECORD_BYTES = 500_000;
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+
+    /// One record takes 2 s.
+    private static final int SLOW_BYTES_PER_S = 250_000;
+
+    /// One record takes 15 s, longer than a keepalive of 10 s and its timeout.
+    private static final int VERY_SLOW_BYTES_PER_S = 33_000;
+
+    @TempDir private static Path directory;
+    private static TestNode node;
+    private static WeirClient direct;
+
+    private final String topic = "t" + UUID.randomUUID();
+    private final ThrottlingProxy link = new ThrottlingProxy(node.node().port());
+    private final WeirClient client = connect(link.address());
+
+    @BeforeAll
+    static void startNode() {
+        // The node's keepalive timeout is what this leaves after 11 s.
+        node = TestNode.start(directory, Map.of("group.session.timeout.ms", "13000"));
+        direct = connect("127.0.0.1:" + node.node().port());
+    }
+
+    @AfterAll
+    static void stopNode() {
+        direct.close();
+        node.close();
+    }
+
+    SlowClientLinkTest() {
+        direct.admin().createTopic(NewTopic.of(topic, 1), false);
+    }
+
+    @AfterEach
+    void disconnect() throws IOException {
+        client.close();
+        link.close();
+    }
+
+    @Test
+    void producerKeepsConnectionDuringSlowUpload() throws IOException {
+        upload(SLOW_BYTES_PER_S);
+    }
+
+    @Test
+    void readerKeepsConnectionDuringSlowDownload() throws IOException {
+        download(SLOW_BYTES_PER_S);
+    }
+
+    @Test
+    @Tag("long")
+    void keepaliveToleratesUploadLongerThanItsTimeout() throws IOException {
+        upload(VERY_SLOW_BYTES_PER_S);
+    }
+
+    @Test
+    @Tag("long")
+    void keepaliveToleratesDownloadLongerThanItsTimeout() throws IOException {
+        download(VERY_SLOW_BYTES_PER_S);
+    }
+
+    @Test
+    void groupMemberKeepsItsStreamDuringSlowDownload() {
+        var calls = new ConcurrentLinkedQueue<String>();
+        try (var member = WeirClient.over(config(link.address()), to -> recording(to, calls));
+                var consumer = member.consumer(ConsumerConfig.of(topic, topic))) {
+            write(1);
+            assertThat(next(consumer::poll).offset()).isZero();
+            // The member probes its node after 2 s without a message, and waits 1 s.
+            link.limit(RECORD_BYTES / 4);
+
+            write(RECORD_BYTES);
+
+            assertThat(next(consumer::poll).offset()).isEqualTo(1);
+            consumer.commit();
+            assertThat(calls).containsOnlyOnce("Join");
+        }
+    }
+
+    private void upload(int bytesPerSecond) throws IOException {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            assertThat(producer.send(record(1))).succeedsWithin(TIMEOUT);
+            saturate(bytesPerSecond);
+
+            var stored = producer.send(record(RECORD_BYTES));
+
+            assertThat(stored).succeedsWithin(TIMEOUT);
+        }
+    }
+
+    private void download(int bytesPerSecond) throws IOException {
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            reader.assign(topic, StartPosition.EARLIEST);
+            write(1);
+            assertThat(next(reader::poll).offset()).isZero();
+            saturate(bytesPerSecond);
+
+            write(RECORD_BYTES);
+
+            assertThat(next(reader::poll).offset()).isEqualTo(1);
+        }
+    }
+
+    /// From now on a client that gives up its connection gets no other one.
+    private void saturate(int bytesPerSecond) throws IOException {
+        link.limit(bytesPerSecond);
+        link.delayNewConnections();
+    }
+
+    private void write(int bytes) {
+        try (var producer = direct.producer(ProducerConfig.DEFAULT)) {
+            assertThat(producer.send(record(bytes))).succeedsWithin(TIMEOUT);
+        }
+    }
+
+    private ProducerRecord record(int bytes) {
+        return ProducerRecord.of(topic, null, new byte[bytes]);
+    }
+
+    private static FetchedRecord next(Function<Duration, List<FetchedRecord>> poll) {
+        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
+        while (System.nanoTime() - deadlineNs < 0) {
+            var records = poll.apply(Duration.ofMillis(100));
+            if (!records.isEmpty()) {
+                return records.getFirst();
+            }
+        }
+        throw new AssertionError("no record within " + TIMEOUT);
+    }
+
+    private static WeirClient connect(String address) {
+        return WeirClient.connect(config(address));
+    }
+
+    private static ConnectionConfig config(String address) {
+        return ConnectionConfig.of(address).withRouting(LeaderRouting.VIA_BOOTSTRAP);
+    }
+
+    /// Opens a channel that adds the name of each called method to `calls`.
+    private static ManagedChannel recording(String address, Collection<String> calls) {
+        return NodeAddress.parse(address)
+                .channel(WideFrames.of(InsecureChannelCredentials.create()))
+                .intercept(
+                        new ClientInterceptor() {
+                            @Override
+                            public <Q, R> ClientCall<Q, R> interceptCall(
+                                    MethodDescriptor<Q, R> method,
+                                    CallOptions options,
+                                    Channel next) {
+                                calls.add(method.getBareMethodName());
+                                return next.newCall(method, options);
+                            }
+                        })
+                .build();
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.replication;
+
+import static dev.weir.broker.replication.Messages.PARTITION;
+import static dev.weir.broker.replication.TestPeer.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.ThrottlingProxy;
+import dev.weir.metadata.name.Endpoint;
+import dev.weir.replica.core.Lane;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.Map;
+
+/// A replication stream on a link that needs longer for one frame than the stream may be silent.
+class SlowReplicationStreamTest {
+
+    private static final int LEADER = 1;
+    private static final int FOLLOWER = 2;
+
+    private final Map<Integer, Endpoint> addresses = TestPeer.addresses();
+    private final TestPeer leader = TestPeer.start(LEADER, addresses);
+    private final TestPeer follower = TestPeer.start(FOLLOWER, addresses);
+    private final ThrottlingProxy link = new ThrottlingProxy(leader.address().port());
+
+    @BeforeEach
+    void connect() {
+        addresses.put(LEADER, new Endpoint("127.0.0.1", link.port()));
+        follower.connect(leader, Lane.IN_SYNC);
+        // Less than one HTTP/2 frame of 512 KiB per timeout.
+        link.limit(200_000);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        follower.close();
+        leader.close();
+        link.close();
+    }
+
+    @Test
+    void deliversSlowPushAndNotifiesPartitionsOnBothSides() {
+        push(450_000);
+
+        await("the push", () -> !follower.received.isEmpty() || !follower.broken.isEmpty());
+
+        assertThat(follower.broken).isEmpty();
+        assertThat(leader.broken).isEmpty();
+        assertThat(follower.slowTransfers).hasPositiveValue();
+        assertThat(leader.slowTransfers).hasPositiveValue();
+    }
+
+    @Test
+    void deliversSlowFrameFromFollower() {
+        link.limit(15_000);
+        var cork = Cork.current();
+        cork.begin();
+        for (int end = 2; end < 502; end++) {
+            follower.transport.send(LEADER, Lane.IN_SYNC, PARTITION, Messages.ack(end));
+        }
+        cork.end();
+
+        await("the acks", () -> leader.received.size() > 500 || !leader.broken.isEmpty());
+
+        assertThat(leader.broken).isEmpty();
+        assertThat(leader.slowTransfers).hasValue(0);
+    }
+
+    @Test
+    void endsStreamWhenBytesStopInTheMiddleOfAFrame() {
+        push(2_000_000);
+        await("a transfer", () -> follower.slowTransfers.get() > 0);
+
+        link.limit(0);
+        long stoppedNs = System.nanoTime();
+
+        await("the end", () -> !follower.broken.isEmpty() && !leader.broken.isEmpty());
+        // 1.2 to 1.6 s on an idle machine; gRPC's keepalive would need 11.5 s.
+        assertThat((System.nanoTime() - stoppedNs) / 1_000_000).isLessThan(5_000);
+    }
+
+    private void push(int bytes) {
+        leader.transport.send(
+                FOLLOWER, Lane.IN_SYNC, PARTITION, Messages.push(0, new Messages.Bytes(bytes, 1)));
+    }
+}
