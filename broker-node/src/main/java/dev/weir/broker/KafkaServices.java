@@ -108,7 +108,12 @@ final class KafkaServices {
         var handlers = new Handlers();
         records(handlers, node);
         admin(handlers, node);
-        GroupHandlers.serve(handlers, new Memberships(groups, router), new OwnGroups(groups), node);
+        GroupHandlers.serve(
+                handlers,
+                new Memberships(groups, router),
+                new OwnGroups(groups),
+                groups.access(),
+                node);
         return handlers;
     }
 

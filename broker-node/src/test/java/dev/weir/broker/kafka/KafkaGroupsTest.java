@@ -20,10 +20,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.GroupSubscribedToTopicException;
-import org.apache.kafka.common.message.OffsetCommitRequestData;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
-import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -108,38 +111,46 @@ class KafkaGroupsTest {
         }
     }
 
-    /// As kafkajs does to begin anew.
+    /// Only one of the three nodes is the coordinator. The others must not look successful.
     @Test
-    void aNegativeOffsetMakesAGroupForgetHowFarItGot() throws Exception {
-        fill("anew", 0, 100);
-        try (var first = consumer("classic", "anew", Map.of())) {
-            first.subscribe(List.of("anew"));
-            var read = new ArrayList<String>();
-            pollUntil(List.of(first), read, () -> read.size() >= 100);
+    void offsetRequestsToAnotherNodeReportNotCoordinator() throws Exception {
+        fill("elsewhere", 0, 4);
+        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            var offsets = Map.of(new TopicPartition("elsewhere", 0), new OffsetAndMetadata(1));
+            admin.alterConsumerGroupOffsets("elsewhere", offsets).all().get();
         }
-        var partition =
-                new OffsetCommitRequestPartition().setPartitionIndex(0).setCommittedOffset(-2);
-        var topic =
-                new OffsetCommitRequestTopic().setName("anew").setPartitions(List.of(partition));
-        var request = new OffsetCommitRequestData().setGroupId("anew").setTopics(List.of(topic));
+        var fetch =
+                new OffsetFetchRequestData()
+                        .setGroupId("elsewhere")
+                        .setTopics(
+                                List.of(
+                                        new OffsetFetchRequestTopic()
+                                                .setName("elsewhere")
+                                                .setPartitionIndexes(List.of(0))));
+        var delete = new OffsetDeleteRequestData().setGroupId("elsewhere");
+        delete.topics()
+                .add(
+                        new OffsetDeleteRequestTopic()
+                                .setName("elsewhere")
+                                .setPartitions(List.of(new OffsetDeleteRequestPartition())));
 
-        var answers = new ArrayList<Short>();
+        var fetched = new ArrayList<Errors>();
+        var deleted = new ArrayList<Errors>();
         for (int node = 1; node <= 3; node++) {
             try (var raw = new RawClient(cluster.node(node).port())) {
-                raw.ask(Api.OFFSET_COMMIT, 5, request, new OffsetCommitResponseData())
-                        .topics()
-                        .getFirst()
-                        .partitions()
-                        .forEach(answer -> answers.add(answer.errorCode()));
+                raw.ask(Api.OFFSET_FETCH, 1, fetch, new OffsetFetchResponseData()).topics().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .forEach(partition -> fetched.add(Errors.forCode(partition.errorCode())));
+                var response =
+                        raw.ask(Api.OFFSET_DELETE, 0, delete, new OffsetDeleteResponseData());
+                deleted.add(Errors.forCode(response.errorCode()));
             }
         }
 
-        assertThat(answers).as("the coordinator's among them").contains(Errors.NONE.code());
-        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-            assertThat(admin.listConsumerGroupOffsets("anew").partitionsToOffsetAndMetadata().get())
-                    .hasSize(PARTITIONS - 1)
-                    .doesNotContainKey(new TopicPartition("anew", 0));
-        }
+        assertThat(fetched)
+                .containsExactlyInAnyOrder(
+                        Errors.NONE, Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR);
+        assertThat(deleted).isEqualTo(fetched);
     }
 
     @ParameterizedTest

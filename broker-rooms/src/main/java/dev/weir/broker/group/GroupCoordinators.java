@@ -39,7 +39,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinators.class);
 
-    /// How exactly members' timeouts are kept.
+    /// The longest pause between two checks for timeouts. A known deadline shortens it.
     private static final long TICK_MS = 100;
 
     /// How often offsets are looked through for those that nobody came back for.
@@ -215,9 +215,13 @@ public final class GroupCoordinators implements AutoCloseable {
     }
 
     private void tickLater() {
+        tickIn(TICK_MS);
+    }
+
+    private void tickIn(long delayMs) {
         if (!isTicking) {
             isTicking = true;
-            var _ = thread.schedule(() -> execute(this::tick), TICK_MS, TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(() -> execute(this::tick), delayMs, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -230,8 +234,13 @@ public final class GroupCoordinators implements AutoCloseable {
             }
         }
         follow();
-        if (shards.values().stream().anyMatch(shard -> shard.deadlineMs() < Long.MAX_VALUE)) {
-            tickLater();
+        long deadlineMs =
+                shards.values().stream()
+                        .mapToLong(LedShard::deadlineMs)
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+        if (deadlineMs < Long.MAX_VALUE) {
+            tickIn(deadlineMs > nowMs ? Math.min(TICK_MS, deadlineMs - nowMs) : TICK_MS);
         }
     }
 

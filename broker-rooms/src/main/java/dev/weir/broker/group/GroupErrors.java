@@ -14,6 +14,10 @@ public final class GroupErrors {
 
     private static final int NAME_LENGTH_MAX = 255;
 
+    /// The name is repeated in every record of the group, so a long one multiplies the size of a
+    /// commit of many partitions.
+    private static final int GROUP_NAME_LENGTH_MAX = 1_024;
+
     /// Characters beside a committed offset.
     public static final int METADATA_LENGTH_MAX = 4_096;
 
@@ -23,7 +27,21 @@ public final class GroupErrors {
     ///
     /// @throws ApiException `INVALID_REQUEST`
     public static void requireName(String name) {
-        requireText("group", name, 1);
+        boolean isValid =
+                !name.isEmpty()
+                        && name.length() <= GROUP_NAME_LENGTH_MAX
+                        && name.chars()
+                                .noneMatch(
+                                        c -> Character.isISOControl(c) && "\t\n\r".indexOf(c) < 0);
+        if (!isValid) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "group",
+                            "must have 1 to "
+                                    + GROUP_NAME_LENGTH_MAX
+                                    + " characters, and no control characters except tabs and line"
+                                    + " breaks"));
+        }
     }
 
     /// Refuses what is too long to be written down, or would be unreadable.
@@ -55,7 +73,14 @@ public final class GroupErrors {
             throw new ApiException(
                     ApiError.badField("offset", "must be 0 or more, not " + committed.offset()));
         }
-        if (committed.metadata().length() > METADATA_LENGTH_MAX) {
+        requireMetadata(committed.metadata());
+    }
+
+    /// Checks the length of the metadata of a commit.
+    ///
+    /// @throws ApiException `INVALID_REQUEST`
+    static void requireMetadata(String metadata) {
+        if (metadata.length() > METADATA_LENGTH_MAX) {
             throw new ApiException(
                     ApiError.badField(
                             "metadata",

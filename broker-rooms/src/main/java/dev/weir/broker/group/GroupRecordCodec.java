@@ -168,6 +168,7 @@ final class GroupRecordCodec {
                         .setClientId(member.client().id())
                         .setHost(member.client().host())
                         .setBeating(member.client().isBeating())
+                        .setSuspended(member.client().isSuspended())
                         .addAllTopics(subscription.topics())
                         .setTopicPattern(subscription.pattern())
                         .setAssignor(subscription.assignor().number())
@@ -204,7 +205,8 @@ final class GroupRecordCodec {
                         value.getBeating(),
                         value.getProcess().isEmpty()
                                 ? Optional.empty()
-                                : Optional.of(id(value.getProcess()))),
+                                : Optional.of(id(value.getProcess())),
+                        value.getSuspended()),
                 new GroupSubscription(
                         new TreeSet<>(value.getTopicsList()),
                         value.getTopicPattern(),

@@ -3,6 +3,7 @@ package dev.weir.broker.group;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.group.classic.core.ClassicAnswer;
 import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.broker.group.classic.core.ClassicRefusal;
@@ -13,6 +14,7 @@ import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.name.TopicPartition;
 
 import java.util.Collection;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -55,7 +58,10 @@ public final class Memberships {
         record Taken(Map<PartitionKey, ApiError> refused) implements CommitAnswer {}
 
         /// Nothing is stored.
-        record Refused(ClassicRefusal why) implements CommitAnswer {}
+        ///
+        /// @param invalid partitions that failed validation, with their own errors
+        record Refused(ClassicRefusal why, Map<PartitionKey, ApiError> invalid)
+                implements CommitAnswer {}
     }
 
     /// The node that coordinates a group, which may be new.
@@ -150,7 +156,7 @@ public final class Memberships {
     /// Somebody got so far: a member of either kind, or a program that reads for a group without
     /// members.
     ///
-    /// @param who without ids, and with a generation below 0: no member
+    /// @param who a generation below 0 marks a commit from outside the group
     public CompletionStage<CommitAnswer> commit(
             String group,
             ClassicEvent.Who who,
@@ -159,15 +165,15 @@ public final class Memberships {
         require(group, Operation.READ, caller);
         var refused = new LinkedHashMap<PartitionKey, ApiError>();
         var offsets = new TreeMap<TopicPartition, CommittedOffset>();
-        var keys = new HashMap<TopicPartition, PartitionKey>();
+        var keys = new HashMap<PartitionKey, TopicPartition>();
         for (var each : wanted) {
             try {
-                GroupErrors.requireOffset(each.offset());
                 var topic = router.topic(each.partition().topic(), caller, Operation.READ);
                 int number = PartitionRouter.partition(topic, each.partition().number());
+                GroupErrors.requireMetadata(each.offset().metadata());
                 var partition = new TopicPartition(topic.topicId(), number);
                 offsets.put(partition, each.offset());
-                keys.put(partition, each.partition());
+                keys.put(each.partition(), partition);
             } catch (ApiException e) {
                 refused.put(each.partition(), e.error());
             }
@@ -178,17 +184,28 @@ public final class Memberships {
                         effect -> {
                             var taken = (GroupEffect.ProgressTaken) effect;
                             if (taken.why().isPresent()) {
-                                return new CommitAnswer.Refused(taken.why().get());
+                                return new CommitAnswer.Refused(taken.why().get(), refused);
                             }
-                            taken.refused()
-                                    .forEach(
-                                            partition ->
-                                                    refused.put(
-                                                            keys.get(partition),
-                                                            GroupErrors.notOwner(group)));
+                            var rejected = Set.copyOf(taken.refused());
+                            keys.forEach(
+                                    (key, partition) -> {
+                                        if (rejected.contains(partition)) {
+                                            refused.put(key, rejection(group, key, partition));
+                                        }
+                                    });
                             return new CommitAnswer.Taken(refused);
                         })
-                .exceptionally(_ -> new CommitAnswer.Refused(ClassicRefusal.NOT_COORDINATOR));
+                .exceptionally(
+                        _ -> new CommitAnswer.Refused(ClassicRefusal.NOT_COORDINATOR, refused));
+    }
+
+    private ApiError rejection(String group, PartitionKey key, TopicPartition partition) {
+        if (routes.metadata().image().topics().topic(partition.topicId()).isPresent()) {
+            return GroupErrors.notOwner(group);
+        }
+        return key.topic() instanceof TopicKey.ByName(var name)
+                ? TopicErrors.deleted(name)
+                : TopicErrors.unknown(partition.topicId());
     }
 
     private void require(String group, Operation operation, Caller caller) {

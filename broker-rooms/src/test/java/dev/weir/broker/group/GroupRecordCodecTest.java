@@ -40,7 +40,7 @@ class GroupRecordCodecTest {
                 new MemberState(
                         "m",
                         "instance",
-                        new MemberClient("client", "host", true, Optional.of(new UUID(3, 4))),
+                        new MemberClient("client", "host", true, Optional.of(new UUID(3, 4)), true),
                         new GroupSubscription(
                                 new TreeSet<>(List.of("t")), "x.*", Assignor.RACK, "r"),
                         7,

@@ -38,6 +38,20 @@ public final class Permissions {
         return bits(access, caller, new Resource.Topic(topic), List.of(Operation.values()));
     }
 
+    /// Returns the operations that the caller may perform on a group (KIP-430).
+    public static int ofGroup(Access access, Caller caller, String group) {
+        return bits(
+                        access,
+                        caller,
+                        new Resource.Group(group),
+                        List.of(
+                                Operation.READ,
+                                Operation.DELETE,
+                                Operation.ALTER,
+                                Operation.DESCRIBE))
+                & ~(1 << ALTER);
+    }
+
     private static int bits(
             Access access, Caller caller, Resource resource, List<Operation> possible) {
         int bits = 0;

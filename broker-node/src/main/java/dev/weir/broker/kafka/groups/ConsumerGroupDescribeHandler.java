@@ -8,6 +8,8 @@ import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.NodeView;
+import dev.weir.broker.kafka.admin.Permissions;
+import dev.weir.broker.security.Access;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.TopicPartition;
 
@@ -32,9 +34,11 @@ public final class ConsumerGroupDescribeHandler
     private static final byte CONSUMER = 1;
 
     private final OwnGroups groups;
+    private final Access access;
     private final NodeView node;
 
-    public ConsumerGroupDescribeHandler(OwnGroups groups, NodeView node) {
+    public ConsumerGroupDescribeHandler(OwnGroups groups, Access access, NodeView node) {
+        this.access = access;
         this.groups = groups;
         this.node = node;
     }
@@ -46,7 +50,8 @@ public final class ConsumerGroupDescribeHandler
                                 request.groupIds(),
                                 name ->
                                         groups.describe(name, call.caller())
-                                                .thenApply(this::described),
+                                                .thenApply(
+                                                        group -> described(group, request, call)),
                                 ConsumerGroupDescribeHandler::refused)
                         .thenAccept(
                                 described ->
@@ -62,8 +67,9 @@ public final class ConsumerGroupDescribeHandler
                 .setErrorMessage(why.message());
     }
 
-    private DescribedGroup described(GroupSnapshot group) {
-        if (!GroupStates.isOfConsumers(group)) {
+    private DescribedGroup described(
+            GroupSnapshot group, ConsumerGroupDescribeRequestData request, Call call) {
+        if (!group.isConsumerProtocol()) {
             return refused(group.name(), Errors.GROUP_ID_NOT_FOUND);
         }
         int epoch =
@@ -71,7 +77,12 @@ public final class ConsumerGroupDescribeHandler
                         .mapToInt(member -> Math.toIntExact(member.state().epoch()))
                         .max()
                         .orElse(0);
-        return new DescribedGroup()
+        var described = new DescribedGroup();
+        if (request.includeAuthorizedOperations()) {
+            described.setAuthorizedOperations(
+                    Permissions.ofGroup(access, call.caller(), group.name()));
+        }
+        return described
                 .setGroupId(group.name())
                 .setGroupState(GroupStates.state(group))
                 .setGroupEpoch(epoch)
@@ -90,7 +101,10 @@ public final class ConsumerGroupDescribeHandler
                 .setMemberId(member.memberId())
                 .setInstanceId(Members.orNull(member.instanceId()))
                 .setRackId(Members.orNull(wanted.rack()))
-                .setMemberEpoch(Math.toIntExact(member.epoch()))
+                .setMemberEpoch(
+                        member.client().isSuspended()
+                                ? ConsumerGroupHeartbeatHandler.LEAVES_FOR_A_WHILE
+                                : Math.toIntExact(member.epoch()))
                 .setClientId(member.client().id())
                 .setClientHost(member.client().host())
                 .setSubscribedTopicNames(List.copyOf(wanted.topics()))

@@ -36,7 +36,7 @@ public final class ConsumerGroupHeartbeatHandler
         implements Handler<ConsumerGroupHeartbeatRequestData> {
 
     /// With -1 it leaves for good.
-    private static final int LEAVES_FOR_A_WHILE = -2;
+    static final int LEAVES_FOR_A_WHILE = -2;
 
     private static final int REBALANCE_MS = 60_000;
 
@@ -154,7 +154,7 @@ public final class ConsumerGroupHeartbeatHandler
         return refused(request, Errors.NOT_COORDINATOR)
                 .setErrorMessage(
                         "The coordinator needs the member's owned partitions; send a full"
-                            + " heartbeat.");
+                                + " heartbeat.");
     }
 
     private static SubscriptionChanges changes(ConsumerGroupHeartbeatRequestData request) {

@@ -7,6 +7,8 @@ import dev.weir.broker.group.classic.core.ClassicState;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
+import dev.weir.broker.kafka.admin.Permissions;
+import dev.weir.broker.security.Access;
 
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
@@ -14,15 +16,19 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
 import org.apache.kafka.common.protocol.Errors;
 
-/// Shows classic groups, and what is left of any group whose members have gone.
+import java.util.List;
+
+/// Describes classic groups, and groups that have offsets but never had members.
 public final class DescribeGroupsHandler implements Handler<DescribeGroupsRequestData> {
 
     /// Older clients take a group that there is not for one that is dead.
     private static final int FIRST_THAT_MISSES = 6;
 
     private final OwnGroups groups;
+    private final Access access;
 
-    public DescribeGroupsHandler(OwnGroups groups) {
+    public DescribeGroupsHandler(OwnGroups groups, Access access) {
+        this.access = access;
         this.groups = groups;
     }
 
@@ -35,11 +41,23 @@ public final class DescribeGroupsHandler implements Handler<DescribeGroupsReques
                                         groups.describe(name, call.caller())
                                                 .thenApply(group -> described(group, call)),
                                 (name, why) -> refused(name, why, call))
+                        .thenApply(described -> withOperations(described, request, call))
                         .thenAccept(
                                 described ->
                                         call.answer(
                                                 new DescribeGroupsResponseData()
                                                         .setGroups(described)));
+    }
+
+    private List<DescribedGroup> withOperations(
+            List<DescribedGroup> described, DescribeGroupsRequestData request, Call call) {
+        for (var group : described) {
+            if (request.includeAuthorizedOperations() && group.errorCode() == Errors.NONE.code()) {
+                group.setAuthorizedOperations(
+                        Permissions.ofGroup(access, call.caller(), group.groupId()));
+            }
+        }
+        return described;
     }
 
     private static DescribedGroup refused(String name, Errors why, Call call) {
@@ -51,7 +69,7 @@ public final class DescribeGroupsHandler implements Handler<DescribeGroupsReques
     }
 
     private static DescribedGroup described(GroupSnapshot group, Call call) {
-        if (GroupStates.isOfConsumers(group)) {
+        if (group.isConsumerProtocol()) {
             return refused(group.name(), Errors.GROUP_ID_NOT_FOUND, call);
         }
         var classic = group.classic();

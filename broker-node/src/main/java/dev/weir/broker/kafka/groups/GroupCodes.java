@@ -18,6 +18,7 @@ final class GroupCodes {
     static Errors of(ClassicRefusal why) {
         return switch (why) {
             case UNKNOWN_MEMBER, OTHER_KIND -> Errors.UNKNOWN_MEMBER_ID;
+            case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
             case INSTANCE_REPLACED -> Errors.FENCED_INSTANCE_ID;
             case OLD_GENERATION -> Errors.ILLEGAL_GENERATION;
             case REBALANCING -> Errors.REBALANCE_IN_PROGRESS;

@@ -5,6 +5,7 @@ import dev.weir.broker.group.Memberships;
 import dev.weir.broker.group.OwnGroups;
 import dev.weir.broker.kafka.Handlers;
 import dev.weir.broker.kafka.NodeView;
+import dev.weir.broker.security.Access;
 import dev.weir.kafka.Api;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -28,7 +29,8 @@ public final class GroupHandlers {
 
     /// @param groups what members ask
     /// @param own what those ask who look after groups
-    public static void serve(Handlers handlers, Memberships groups, OwnGroups own, NodeView node) {
+    public static void serve(
+            Handlers handlers, Memberships groups, OwnGroups own, Access access, NodeView node) {
         handlers.serve(
                         Api.FIND_COORDINATOR,
                         FindCoordinatorRequestData::new,
@@ -40,7 +42,7 @@ public final class GroupHandlers {
                 .serve(
                         Api.OFFSET_COMMIT,
                         OffsetCommitRequestData::new,
-                        new OffsetCommitHandler(groups, own, node))
+                        new OffsetCommitHandler(groups))
                 .serve(
                         Api.OFFSET_FETCH,
                         OffsetFetchRequestData::new,
@@ -52,7 +54,7 @@ public final class GroupHandlers {
                 .serve(
                         Api.DESCRIBE_GROUPS,
                         DescribeGroupsRequestData::new,
-                        new DescribeGroupsHandler(own))
+                        new DescribeGroupsHandler(own, access))
                 .serve(Api.LIST_GROUPS, ListGroupsRequestData::new, new ListGroupsHandler(own))
                 .serve(
                         Api.DELETE_GROUPS,
@@ -65,6 +67,6 @@ public final class GroupHandlers {
                 .serve(
                         Api.CONSUMER_GROUP_DESCRIBE,
                         ConsumerGroupDescribeRequestData::new,
-                        new ConsumerGroupDescribeHandler(own, node));
+                        new ConsumerGroupDescribeHandler(own, access, node));
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.groups;
 
 import dev.weir.broker.group.classic.core.ConsumerWork;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupSummary;
 
 /// What Kafka's clients call the kinds and states of groups. Stateless.
 final class GroupStates {
@@ -11,22 +12,23 @@ final class GroupStates {
 
     private GroupStates() {}
 
-    /// Whether the cluster assigns to members that there are now.
-    static boolean isOfConsumers(GroupSnapshot group) {
-        return !group.members().isEmpty() && group.classic().members().isEmpty();
-    }
-
     static String type(GroupSnapshot group) {
-        return isOfConsumers(group) ? "Consumer" : "Classic";
+        return group.isConsumerProtocol() ? "Consumer" : "Classic";
     }
 
     static String protocolType(GroupSnapshot group) {
-        return isOfConsumers(group) ? ConsumerWork.PROTOCOL_TYPE : group.classic().protocolType();
+        return group.isConsumerProtocol()
+                ? ConsumerWork.PROTOCOL_TYPE
+                : group.classic().protocolType();
     }
 
     static String state(GroupSnapshot group) {
-        if (isOfConsumers(group)) {
-            return group.isReconciling() ? "Reconciling" : "Stable";
+        if (group.isConsumerProtocol()) {
+            return switch (GroupSummary.State.of(group)) {
+                case EMPTY -> "Empty";
+                case RECONCILING -> "Reconciling";
+                case STABLE -> "Stable";
+            };
         }
         return switch (group.classic().state()) {
             case EMPTY -> "Empty";

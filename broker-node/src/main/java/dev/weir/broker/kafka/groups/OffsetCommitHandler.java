@@ -7,13 +7,12 @@ import dev.weir.broker.group.GroupAdmin;
 import dev.weir.broker.group.GroupErrors;
 import dev.weir.broker.group.Memberships;
 import dev.weir.broker.group.Memberships.CommitAnswer;
-import dev.weir.broker.group.OwnGroups;
+import dev.weir.broker.group.classic.core.ClassicRefusal;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.kafka.NodeView;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TopicKey;
 
@@ -26,23 +25,19 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
-import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
 
 /// A member, or a program without membership, says how far a group got.
 public final class OffsetCommitHandler implements Handler<OffsetCommitRequestData> {
 
+    private static final int FIRST_WITH_GROUP_NOT_FOUND = 9;
     private static final int FIRST_WITH_IDS = 10;
 
     private final Memberships groups;
-    private final OwnGroups own;
-    private final NodeView node;
 
-    public OffsetCommitHandler(Memberships groups, OwnGroups own, NodeView node) {
+    public OffsetCommitHandler(Memberships groups) {
         this.groups = groups;
-        this.own = own;
-        this.node = node;
     }
 
     @Override
@@ -52,10 +47,7 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
         var wanted = new ArrayList<GroupAdmin.OffsetToSet>();
         for (var topic : request.topics()) {
             for (var partition : topic.partitions()) {
-                if (partition.committedOffset() < 0) {
-                    forget(request.groupId(), topic, partition, call);
-                    continue;
-                }
+
                 wanted.add(
                         new GroupAdmin.OffsetToSet(
                                 key(topic, partition, isById), offset(partition, nowMs)));
@@ -68,32 +60,13 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
                         request.generationIdOrMemberEpoch());
         var _ =
                 Several.one(() -> groups.commit(request.groupId(), who, wanted, call.caller()))
-                        .thenApply(answer -> response(request, isById, answer))
+                        .thenApply(answer -> response(request, call.version(), answer))
                         .exceptionally(
                                 failure -> {
                                     var why = GroupCodes.of(failure);
                                     return response(request, (_, _) -> why);
                                 })
                         .thenAccept(call::answer);
-    }
-
-    /// Some clients say with a negative offset that the group is to begin anew, by its own rule. So
-    /// it does once it has none.
-    private void forget(
-            String group,
-            OffsetCommitRequestTopic topic,
-            OffsetCommitRequestPartition partition,
-            Call call) {
-        node.image()
-                .topics()
-                .topic(topic.name())
-                .ifPresent(
-                        found -> {
-                            var only = List.of(partition.partitionIndex());
-                            var _ =
-                                    Several.one(
-                                            () -> own.forget(group, found, only, call.caller()));
-                        });
     }
 
     private static PartitionKey key(
@@ -117,17 +90,28 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
     }
 
     private static OffsetCommitResponseData response(
-            OffsetCommitRequestData request, boolean isById, CommitAnswer answer) {
-        return switch (answer) {
-            case CommitAnswer.Refused(var why) -> response(request, (_, _) -> GroupCodes.of(why));
-            case CommitAnswer.Taken(var refused) ->
-                    response(
-                            request,
-                            (topic, partition) -> {
-                                var why = refused.get(key(topic, partition, isById));
-                                return why == null ? Errors.NONE : code(why, partition);
-                            });
-        };
+            OffsetCommitRequestData request, short version, CommitAnswer answer) {
+        var byPartition =
+                switch (answer) {
+                    case CommitAnswer.Refused(_, var invalid) -> invalid;
+                    case CommitAnswer.Taken(var refused) -> refused;
+                };
+        var ofGroup =
+                answer instanceof CommitAnswer.Refused(var why, _)
+                        ? code(why, version)
+                        : Errors.NONE;
+        return response(
+                request,
+                (topic, partition) -> {
+                    var why = byPartition.get(key(topic, partition, version >= FIRST_WITH_IDS));
+                    return why == null ? ofGroup : code(why, partition);
+                });
+    }
+
+    private static Errors code(ClassicRefusal why, short version) {
+        return why == ClassicRefusal.UNKNOWN_GROUP && version < FIRST_WITH_GROUP_NOT_FOUND
+                ? Errors.ILLEGAL_GENERATION
+                : GroupCodes.of(why);
     }
 
     private static Errors code(ApiError why, OffsetCommitRequestPartition partition) {

@@ -2,9 +2,12 @@
 package dev.weir.broker.kafka.groups;
 
 import dev.weir.broker.group.OwnGroups;
+import dev.weir.broker.group.classic.core.ConsumerWork;
+import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.NodeView;
+import dev.weir.metadata.name.TopicPartition;
 
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
@@ -14,6 +17,8 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -30,48 +35,81 @@ public final class OffsetDeleteHandler implements Handler<OffsetDeleteRequestDat
 
     @Override
     public void handle(OffsetDeleteRequestData request, Call call) {
+        // Clients look for another coordinator only if the error is the whole response's.
         var _ =
-                Several.ask(
-                                request.topics(),
-                                topic -> forget(request.groupId(), topic, call),
-                                (topic, why) -> response(topic, subscribed(why)))
-                        .thenAccept(
-                                topics -> {
-                                    var response = new OffsetDeleteResponseData();
-                                    response.topics().addAll(topics);
-                                    call.answer(response);
-                                });
+                Several.one(() -> groups.describe(request.groupId(), call.caller()))
+                        .thenCompose(group -> delete(group, request, call))
+                        .exceptionally(failure -> refused(GroupCodes.of(failure)))
+                        .thenAccept(call::answer);
     }
 
-    private static Errors subscribed(Errors why) {
-        return why == Errors.NON_EMPTY_GROUP ? Errors.GROUP_SUBSCRIBED_TO_TOPIC : why;
+    private static OffsetDeleteResponseData refused(Errors why) {
+        return new OffsetDeleteResponseData().setErrorCode(why.code());
     }
 
-    private CompletionStage<OffsetDeleteResponseTopic> forget(
-            String group, OffsetDeleteRequestTopic asked, Call call) {
-        var topic = node.image().topics().topic(asked.name());
-        if (topic.isEmpty()) {
-            return CompletableFuture.completedStage(
-                    response(asked, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+    private CompletionStage<OffsetDeleteResponseData> delete(
+            GroupSnapshot group, OffsetDeleteRequestData request, Call call) {
+        if (!group.members().isEmpty()
+                && !GroupStates.protocolType(group).equals(ConsumerWork.PROTOCOL_TYPE)) {
+            return CompletableFuture.completedStage(refused(Errors.NON_EMPTY_GROUP));
         }
-        var partitions =
+        var topics =
+                request.topics().stream()
+                        .map(topic -> Several.one(() -> delete(group, topic, call)))
+                        .toList();
+        return CompletableFuture.allOf(topics.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        _ -> {
+                            var response = new OffsetDeleteResponseData();
+                            topics.forEach(topic -> response.topics().add(topic.join()));
+                            return response;
+                        });
+    }
+
+    /// @return fails if the error concerns the whole group
+    private CompletionStage<OffsetDeleteResponseTopic> delete(
+            GroupSnapshot group, OffsetDeleteRequestTopic asked, Call call) {
+        var topic = node.image().topics().topic(asked.name()).orElse(null);
+        if (topic == null) {
+            return CompletableFuture.completedStage(response(asked, List.of(), Errors.NONE));
+        }
+        var existing =
                 asked.partitions().stream()
                         .map(OffsetDeleteRequestPartition::partitionIndex)
+                        .filter(number -> number >= 0 && number < topic.partitions().size())
                         .toList();
-        // A mistyped name is an error, and not a group that has nothing to forget.
-        return groups.describe(group, call.caller())
-                .thenCompose(_ -> groups.forget(group, topic.get(), partitions, call.caller()))
-                .thenApply(_ -> response(asked, Errors.NONE));
+        if (group.subscribed().contains(new TopicPartition(topic.topicId(), 0))) {
+            return CompletableFuture.completedStage(
+                    response(asked, existing, Errors.GROUP_SUBSCRIBED_TO_TOPIC));
+        }
+        return groups.forget(group.name(), topic, existing, call.caller())
+                .thenApply(_ -> response(asked, existing, Errors.NONE))
+                .exceptionallyCompose(
+                        failure ->
+                                GroupCodes.of(failure) == Errors.NON_EMPTY_GROUP
+                                        ? CompletableFuture.completedStage(
+                                                response(
+                                                        asked,
+                                                        existing,
+                                                        Errors.GROUP_SUBSCRIBED_TO_TOPIC))
+                                        : CompletableFuture.failedStage(failure));
     }
 
-    private static OffsetDeleteResponseTopic response(OffsetDeleteRequestTopic topic, Errors code) {
+    /// @param code for the partitions that exist
+    private static OffsetDeleteResponseTopic response(
+            OffsetDeleteRequestTopic topic, List<Integer> existing, Errors code) {
+        var known = Set.copyOf(existing);
         var response = new OffsetDeleteResponseTopic().setName(topic.name());
         for (var partition : topic.partitions()) {
+            var error =
+                    known.contains(partition.partitionIndex())
+                            ? code
+                            : Errors.UNKNOWN_TOPIC_OR_PARTITION;
             response.partitions()
                     .add(
                             new OffsetDeleteResponsePartition()
                                     .setPartitionIndex(partition.partitionIndex())
-                                    .setErrorCode(code.code()));
+                                    .setErrorCode(error.code()));
         }
         return response;
     }

@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,7 @@ import java.util.UUID;
 /// Says how far groups got. Of a group that nobody knows that is nowhere, and no error.
 public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData> {
 
+    private static final int FIRST_WITH_GROUP_ERROR = 2;
     private static final int FIRST_WITH_SEVERAL = 8;
     private static final int FIRST_WITH_IDS = 10;
 
@@ -65,7 +67,10 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
                                 found ->
                                         call.answer(
                                                 isOne
-                                                        ? single(found.getFirst())
+                                                        ? single(
+                                                                found.getFirst(),
+                                                                request,
+                                                                call.version())
                                                         : new OffsetFetchResponseData()
                                                                 .setGroups(found)));
     }
@@ -166,9 +171,32 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
                         .setMetadata(committed.metadata());
     }
 
-    private static OffsetFetchResponseData single(OffsetFetchResponseGroup group) {
+    /// Repeats a group's error for each requested partition. Without a field for that error, an
+    /// empty response would mean that nothing was committed.
+    private static List<OffsetFetchResponseTopics> failed(
+            OffsetFetchRequestData request, short errorCode) {
+        var topics = new ArrayList<OffsetFetchResponseTopics>();
+        for (var topic : request.topics()) {
+            topics.add(
+                    new OffsetFetchResponseTopics()
+                            .setName(topic.name())
+                            .setPartitions(
+                                    topic.partitionIndexes().stream()
+                                            .map(
+                                                    number ->
+                                                            partition(number, null)
+                                                                    .setErrorCode(errorCode))
+                                            .toList()));
+        }
+        return topics;
+    }
+
+    private static OffsetFetchResponseData single(
+            OffsetFetchResponseGroup group, OffsetFetchRequestData request, short version) {
         var response = new OffsetFetchResponseData().setErrorCode(group.errorCode());
-        for (var topic : group.topics()) {
+        boolean isErrorLost =
+                group.errorCode() != Errors.NONE.code() && version < FIRST_WITH_GROUP_ERROR;
+        for (var topic : isErrorLost ? failed(request, group.errorCode()) : group.topics()) {
             var told = new OffsetFetchResponseTopic().setName(topic.name());
             response.topics().add(told);
             for (var partition : topic.partitions()) {

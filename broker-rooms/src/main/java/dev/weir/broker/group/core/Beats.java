@@ -59,9 +59,22 @@ final class Beats {
     }
 
     /// A member of an earlier coordinator has the time of a session to be heard of.
-    void expect(String memberId, long nowMs) {
-        presences.beat(memberId);
-        presences.of(memberId).silentUntil(nowMs + settings.beatSessionMs());
+    void expect(MemberState member, long nowMs) {
+        var presence = presences.of(member.memberId());
+        if (member.client().isSuspended()) {
+            presence.away(nowMs + settings.beatSessionMs());
+        } else {
+            presences.beat(member.memberId());
+            presence.silentUntil(nowMs + settings.beatSessionMs());
+        }
+    }
+
+    /// Keeps a static member's partitions for one session after it has left. This is persisted, so
+    /// that the next coordinator also admits a new process with the member's instance id.
+    void suspend(MemberState member, long nowMs, GroupTurn turn) {
+        turn.write(new GroupRecord.MemberSaved(group, member.suspended(true)), contents);
+        presences.of(member.memberId()).away(nowMs + settings.beatSessionMs());
+        reconciliation.due();
     }
 
     /// The member has nothing in its hands. What is to be its own is given to it anew, so that
@@ -72,7 +85,9 @@ final class Beats {
         grants.values().removeIf(grant -> !grant.isAssigned());
         grants.replaceAll((_, _) -> Grant.at(epoch));
         presences.of(member.memberId()).owesNothing();
-        turn.write(new GroupRecord.MemberSaved(group, member.with(epoch, grants)), contents);
+        turn.write(
+                new GroupRecord.MemberSaved(group, member.with(epoch, grants).suspended(false)),
+                contents);
         reconciliation.due();
     }
 
@@ -100,7 +115,7 @@ final class Beats {
         }
         if (reconciliation.isDue()) {
             for (var member : List.copyOf(contents.members())) {
-                if (member.client().isBeating() && !presences.of(member.memberId()).isHere()) {
+                if (member.client().isSuspended()) {
                     releaseUnread(member, true, image, turn);
                 }
             }

@@ -58,7 +58,7 @@ final class ConsumerGroup {
         }
         for (var member : contents.members()) {
             if (member.client().isBeating()) {
-                beats.expect(member.memberId(), time.nowMs());
+                beats.expect(member, time.nowMs());
             } else {
                 presences.of(member.memberId()).away(time.nowMs() + settings.sessionMs());
             }
@@ -101,16 +101,24 @@ final class ConsumerGroup {
                                             presences.disconnect(
                                                     stream, time.nowMs() + patienceMs(member)));
             case GroupEvent.Beat beat -> beat(beat, turn);
-            case GroupEvent.Parted(long call, var memberId, boolean isComingBack) -> {
-                if (isComingBack && contents.member(memberId).isPresent()) {
-                    presences.of(memberId).away(time.nowMs() + settings.beatSessionMs());
-                    reconciliation.due();
-                } else if (contents.member(memberId).isPresent()) {
-                    remove(memberId, turn);
-                }
-                turn.say(new GroupEffect.CallAnswered(call, Optional.empty()));
-            }
+            case GroupEvent.Parted parted -> part(parted, time, turn);
         }
+    }
+
+    private void part(GroupEvent.Parted parted, GroupTime time, GroupTurn turn) {
+        var member = contents.member(parted.memberId());
+        if (member.isEmpty()) {
+            turn.say(
+                    new GroupEffect.CallAnswered(
+                            parted.call(), Optional.of(GroupRefusal.UNKNOWN_MEMBER)));
+            return;
+        }
+        if (parted.isComingBack() && member.get().isStatic()) {
+            beats.suspend(member.get(), time.nowMs(), turn);
+        } else {
+            remove(parted.memberId(), turn);
+        }
+        turn.say(new GroupEffect.CallAnswered(parted.call(), Optional.empty()));
     }
 
     private Optional<MemberState> member(long stream) {
@@ -202,7 +210,11 @@ final class ConsumerGroup {
 
     private void beat(GroupEvent.Beat beat, GroupTurn turn) {
         var known = contents.member(beat.memberId());
-        boolean isOther = known.isEmpty() ? beat.epoch() > 0 : beat.epoch() > known.get().epoch();
+        boolean isOther =
+                beat.epoch()
+                        > known.filter(member -> !member.client().isSuspended())
+                                .map(MemberState::epoch)
+                                .orElse(0L);
         var refusal =
                 isOther
                         ? Optional.of(GroupRefusal.UNKNOWN_MEMBER)
@@ -298,18 +310,29 @@ final class ConsumerGroup {
         return refused;
     }
 
-    /// A member without a stream got so far.
+    /// Commits the offsets of a heartbeat member. As in Kafka, a member with the current epoch may
+    /// commit any partition, and one with an older epoch only those that it has owned since then.
     ///
-    /// @return partitions that are not its own; empty if there is no such member
-    Optional<List<TopicPartition>> progress(GroupEvent.Progressed progressed, GroupTurn turn) {
-        long epoch = progressed.who().generation();
-        return contents.member(progressed.who().memberId())
-                .filter(member -> epoch <= member.epoch())
-                .map(
-                        member -> {
-                            beats.isAlive(member.memberId(), turn);
-                            return commit(member, epoch, progressed.offsets(), turn);
-                        });
+    /// @return the partitions that were rejected; empty if there is no such member
+    Optional<List<TopicPartition>> progress(
+            ClassicEvent.Who who,
+            SortedMap<TopicPartition, CommittedOffset> offsets,
+            GroupTurn turn) {
+        var member = contents.member(who.memberId()).orElse(null);
+        if (member == null) {
+            return Optional.empty();
+        }
+        if (who.generation() > member.epoch()) {
+            return Optional.of(List.copyOf(offsets.keySet()));
+        }
+        beats.isAlive(member.memberId(), turn);
+        if (who.generation() < member.epoch() || !member.client().isBeating()) {
+            return Optional.of(commit(member, who.generation(), offsets, turn));
+        }
+        offsets.forEach(
+                (partition, offset) ->
+                        turn.write(new GroupRecord.OffsetSaved(name, partition, offset), contents));
+        return Optional.of(List.of());
     }
 
     /// Offsets were changed from outside.

@@ -10,6 +10,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.TopicPartition;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +23,10 @@ import java.util.UUID;
 ///
 /// **Ownership:** not thread-safe; its [GroupShard] drives it.
 final class Group {
+
+    /// How long an empty group without offsets is kept at least: five minutes, which is Kafka's
+    /// average.
+    private static final long RETENTION_WITHOUT_OFFSETS_MS = 5 * 60_000;
 
     private final String name;
     private final GroupSettings settings;
@@ -63,7 +68,10 @@ final class Group {
     ///
     /// @param image the coordinator's newest
     void on(GroupEvent event, GroupTime time, ClusterImage image, GroupTurn turn) {
-        boolean hadMembers = hasMembers();
+        if (dependsOnMembership(event) && deadlineMs() <= time.nowMs()) {
+            expire(time, turn);
+        }
+        var before = membership();
         switch (event) {
             case GroupEvent.Joined joined when !classic.isEmpty() ->
                     turn.say(new GroupEffect.StreamEnded(joined.stream(), GroupRefusal.OTHER_KIND));
@@ -83,7 +91,33 @@ final class Group {
             case GroupEvent.Asked(long call) -> show(call, image, turn);
             case GroupEvent.Deleted(long call) -> delete(call, turn);
         }
-        rest(hadMembers, time, turn);
+        rest(before, time, turn);
+    }
+
+    /// Returns whether an event from outside the group must not see a member whose session has
+    /// expired since the last tick.
+    private static boolean dependsOnMembership(GroupEvent event) {
+        return event instanceof GroupEvent.Deleted
+                || event instanceof GroupEvent.Asked
+                || event instanceof GroupEvent.OffsetsSet
+                || (event instanceof GroupEvent.Progressed commit && commit.who().generation() < 0);
+    }
+
+    /// What kind of members a group has.
+    private enum Membership {
+        NONE,
+        STREAMS,
+        HEARTBEATS,
+        CLASSIC
+    }
+
+    private Membership membership() {
+        if (contents.members().isEmpty()) {
+            return classic.isEmpty() ? Membership.NONE : Membership.CLASSIC;
+        }
+        // Any member will do: this matters only when the last one leaves.
+        boolean isBeating = contents.members().iterator().next().client().isBeating();
+        return isBeating ? Membership.HEARTBEATS : Membership.STREAMS;
     }
 
     private boolean hasMembers() {
@@ -113,38 +147,38 @@ final class Group {
 
     private void progress(GroupEvent.Progressed progressed, ClusterImage image, GroupTurn turn) {
         var who = progressed.who();
-        boolean isMember =
-                who.generation() >= 0 || !who.memberId().isEmpty() || !who.instanceId().isEmpty();
-        if (isMember && !contents.members().isEmpty()) {
-            var refused = consumers.progress(progressed, turn);
-            answer(
-                    progressed.call(),
-                    refused.isEmpty()
+        var offsets = new TreeMap<>(progressed.offsets());
+        var refused = new ArrayList<>(offsets.keySet());
+        refused.removeIf(partition -> topic(partition, image).isPresent());
+        refused.forEach(offsets::remove);
+        Optional<ClassicRefusal> refusal;
+        if (!contents.members().isEmpty()) {
+            var fenced = consumers.progress(who, offsets, turn);
+            fenced.ifPresent(refused::addAll);
+            refusal =
+                    fenced.isEmpty()
                             ? Optional.of(ClassicRefusal.UNKNOWN_MEMBER)
-                            : Optional.empty(),
-                    refused.orElse(List.of()),
-                    turn);
-            return;
+                            : Optional.empty();
+        } else {
+            // Consumers that assign partitions themselves may send a member id or an instance id
+            // (KAFKA-14201). Only the generation tells them from members.
+            boolean isStandalone = who.generation() < 0 && !classic.hasMembers();
+            refusal =
+                    isStandalone
+                            ? Optional.empty()
+                            : isVoid()
+                                    ? Optional.of(ClassicRefusal.UNKNOWN_GROUP)
+                                    : classic.commits(
+                                            who, new ClassicRecords(name, contents, turn));
+            if (refusal.isEmpty()) {
+                offsets.forEach(
+                        (partition, offset) ->
+                                turn.write(
+                                        new GroupRecord.OffsetSaved(name, partition, offset),
+                                        contents));
+            }
         }
-        var refusal =
-                isMember
-                        ? classic.commits(who, new ClassicRecords(name, contents, turn))
-                        : hasMembers()
-                                ? Optional.of(ClassicRefusal.UNKNOWN_MEMBER)
-                                : Optional.<ClassicRefusal>empty();
-        if (refusal.isEmpty()) {
-            progressed
-                    .offsets()
-                    .forEach(
-                            (partition, offset) -> {
-                                if (topic(partition, image).isPresent()) {
-                                    turn.write(
-                                            new GroupRecord.OffsetSaved(name, partition, offset),
-                                            contents);
-                                }
-                            });
-        }
-        answer(progressed.call(), refusal, List.of(), turn);
+        answer(progressed.call(), refusal, refused, turn);
     }
 
     private static Optional<TopicImage> topic(TopicPartition partition, ClusterImage image) {
@@ -194,14 +228,17 @@ final class Group {
         var others = classic.snapshot();
         var view = new ClassicView(others, image);
         boolean isClassic = !others.members().isEmpty();
+        var positions = new TreeMap<>(contents.offsets());
+        positions.values().removeIf(offset -> !offset.isPosition());
         return new GroupSnapshot(
                 name,
                 Assignments.vote(contents.members()),
                 isClassic ? view.members() : consumers.seen(),
                 isClassic ? view.subscribed() : consumers.subscribed(),
-                new TreeMap<>(contents.offsets()),
+                positions,
                 contents.idleSinceMs(),
-                others);
+                others,
+                !contents.members().isEmpty() || (contents.wasEmptied() && classic.isVoid()));
     }
 
     private void delete(long call, GroupTurn turn) {
@@ -227,15 +264,25 @@ final class Group {
         turn.say(new GroupEffect.ProgressTaken(call, refusal, refused));
     }
 
-    /// The last member may have gone: then the group is what it committed.
-    private void rest(boolean hadMembers, GroupTime time, GroupTurn turn) {
-        if (hadMembers && !hasMembers()) {
-            if (contents.offsets().isEmpty()) {
-                forget(turn);
-            } else {
-                turn.write(new GroupRecord.Emptied(name, time.wallMs()), contents);
-            }
+    /// Handles the departure of the last member. As in Kafka, a group of Kafka consumers stays for
+    /// a while even without offsets, so that it can be listed and deleted.
+    private void rest(Membership before, GroupTime time, GroupTurn turn) {
+        // A classic group that never formed a generation is as it was before the attempt to join.
+        boolean neverFormed = before == Membership.CLASSIC && classic.isVoid();
+        if (before == Membership.NONE || hasMembers() || neverFormed) {
+            return;
         }
+        if (before == Membership.STREAMS && contents.offsets().isEmpty()) {
+            forget(turn);
+        } else {
+            turn.write(new GroupRecord.Emptied(name, time.wallMs()), contents);
+        }
+    }
+
+    private long retentionMs() {
+        return contents.offsets().isEmpty()
+                ? Math.min(RETENTION_WITHOUT_OFFSETS_MS, settings.offsetsRetentionMs())
+                : settings.offsetsRetentionMs();
     }
 
     private void forget(GroupTurn turn) {
@@ -264,15 +311,15 @@ final class Group {
     /// Removes members that were away, silent or in the way for too long, and offsets that nobody
     /// came back for.
     void expire(GroupTime time, GroupTurn turn) {
-        boolean hadMembers = hasMembers();
+        var before = membership();
         consumers.expire(time, turn);
         classic.expire(time.nowMs(), new ClassicRecords(name, contents, turn));
-        rest(hadMembers, time, turn);
+        rest(before, time, turn);
         boolean isForgotten =
                 !hasMembers()
                         && !isVoid()
                         && time.mayExpire()
-                        && time.wallMs() - contents.idleSinceMs() >= settings.offsetsRetentionMs();
+                        && time.wallMs() - contents.idleSinceMs() >= retentionMs();
         if (isForgotten) {
             forget(turn);
         }

@@ -142,6 +142,11 @@ public final class GroupContents {
         return Math.max(emptySinceMs, lastCommitMs);
     }
 
+    /// Returns whether the group has had members, and has at some time lost the last one.
+    boolean wasEmptied() {
+        return emptySinceMs != 0;
+    }
+
     /// Whether there is nothing to remember.
     boolean isVoid() {
         return members.isEmpty() && offsets.isEmpty() && emptySinceMs == 0;

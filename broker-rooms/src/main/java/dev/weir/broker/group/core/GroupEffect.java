@@ -72,7 +72,8 @@ public sealed interface GroupEffect {
     /// The answer to somebody without a stream who said how far the group got.
     ///
     /// @param why nothing was taken; empty if something was
-    /// @param refused partitions whose offsets were not taken, because they are not its own
+    /// @param refused partitions whose offsets were not stored, because their topic is deleted or
+    ///   the member's epoch is stale
     record ProgressTaken(long to, Optional<ClassicRefusal> why, List<TopicPartition> refused)
             implements Answer {}
 

@@ -76,7 +76,7 @@ public sealed interface GroupEvent {
     /// Somebody who has no stream says how far the group got: a member of either kind, or a program
     /// that reads for a group that has none.
     ///
-    /// @param who without ids, and with a generation below 0: no member
+    /// @param who a generation below 0 marks a commit from outside the group
     record Progressed(
             long call, ClassicEvent.Who who, SortedMap<TopicPartition, CommittedOffset> offsets)
             implements GroupEvent {}

@@ -20,10 +20,12 @@ import java.util.TreeSet;
 /// @param assignor that it goes by
 /// @param members by id
 /// @param subscribed all partitions that members want, in somebody's hands or not yet
-/// @param offsets committed, by partition
+/// @param offsets committed, by partition; without negative ones
 /// @param idleSinceMs when its last member went or it last committed, whichever was later: wall
 ///   clock, milliseconds since the Unix epoch. Means nothing while there are members
 /// @param classic how the members came together, if they share work by themselves
+/// @param isConsumerProtocol whether the coordinator assigns the partitions, or did so for the last
+///   members; false for a classic group and for a group that never had members
 public record GroupSnapshot(
         String name,
         Assignor assignor,
@@ -31,7 +33,8 @@ public record GroupSnapshot(
         SortedSet<TopicPartition> subscribed,
         SortedMap<TopicPartition, CommittedOffset> offsets,
         long idleSinceMs,
-        ClassicSnapshot classic) {
+        ClassicSnapshot classic,
+        boolean isConsumerProtocol) {
 
     /// One member.
     ///

@@ -11,17 +11,19 @@ import java.util.UUID;
 /// @param isBeating whether it has no stream: it is a member as long as it is heard of
 /// @param process the process of the node that is this member for somebody else; empty for a
 ///   program that is a member itself
-public record MemberClient(String id, String host, boolean isBeating, Optional<UUID> process) {
+/// @param isSuspended whether it is a static heartbeat member that has left and may come back
+public record MemberClient(
+        String id, String host, boolean isBeating, Optional<UUID> process, boolean isSuspended) {
 
     /// A program that is a member itself.
     public MemberClient(String id, String host, boolean isBeating) {
-        this(id, host, isBeating, Optional.empty());
+        this(id, host, isBeating, Optional.empty(), false);
     }
 
     /// A member with a stream.
     ///
     /// @param process as in [#process()]
     public static MemberClient withStream(String id, Optional<UUID> process) {
-        return new MemberClient(id, "", false, process);
+        return new MemberClient(id, "", false, process, false);
     }
 }

@@ -74,4 +74,16 @@ public record MemberState(
                 newEpoch,
                 newGrants);
     }
+
+    MemberState suspended(boolean isSuspended) {
+        var next =
+                new MemberClient(
+                        client.id(),
+                        client.host(),
+                        client.isBeating(),
+                        client.process(),
+                        isSuspended);
+        return new MemberState(
+                memberId, instanceId, next, subscription, rebalanceTimeoutMs, epoch, grants);
+    }
 }

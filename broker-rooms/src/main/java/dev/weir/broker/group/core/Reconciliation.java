@@ -140,7 +140,9 @@ final class Reconciliation {
         return new GroupEffect.Given(
                 topic,
                 partition,
-                committed == null ? OptionalLong.empty() : OptionalLong.of(committed.offset()),
+                committed == null || !committed.isPosition()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(committed.offset()),
                 contents.isYounger(topic, partition));
     }
 }

@@ -282,4 +282,14 @@ class BeatsTest {
         assertThat(partitions(groups.beat("c", 0, List.of(), "t"))).containsExactly(T1);
         assertThat(partitions(groups.beat("b", "one", 0, List.of(), "t"))).containsExactly(T0);
     }
+
+    @Test
+    void staticMemberThatLeftCanBeReplacedAfterAFailover() {
+        groups.createTopic("t", 2);
+        groups.beat("a", "one", 0, List.of(), "t");
+        groups.ask(call -> new GroupEvent.Parted(call, "a", true));
+        groups.failOver();
+
+        assertThat(partitions(groups.beat("b", "one", 0, List.of(), "t"))).hasSize(2);
+    }
 }

@@ -187,15 +187,47 @@ class GroupTest {
     }
 
     @Test
-    void aClassicGroupThatCommittedNothingIsForgottenWithItsLastMember() {
+    void emptyClassicGroupWithoutOffsetsIsDeletedAfterFiveMinutes() {
         groups.createTopic("t", 2);
         joinClassic();
 
         groups.pass(10_000);
+        groups.failOver();
+        assertThat(groups.snapshot().members()).isEmpty();
+        assertThat(groups.snapshot().classic().protocolType()).isEqualTo("consumer");
+        assertThat(groups.snapshot().isConsumerProtocol()).isFalse();
 
+        groups.pass(300_000);
         assertThat(groups.shard.groups()).isEmpty();
         groups.failOver();
         assertThat(groups.shard.groups()).isEmpty();
+    }
+
+    @Test
+    void deletionDoesNotWaitForATickToExpireASession() {
+        groups.createTopic("t", 2);
+        joinClassic();
+        groups.nowMs += 10_000;
+
+        var answer = (GroupEffect.CallAnswered) groups.ask(GroupEvent.Deleted::new);
+
+        assertThat(answer.refusal()).isEmpty();
+    }
+
+    @Test
+    void commitToADeletedTopicIsRejected() {
+        assertThat(taken(groups.progress(NOBODY, partition("t", 0), 7)))
+                .isEqualTo(List.of(partition("t", 0)));
+    }
+
+    @Test
+    void negativeOffsetCountsAsNoCommitForMembersAndLag() {
+        groups.createTopic("t", 1);
+        groups.progress(NOBODY, partition("t", 0), -2);
+
+        assertThat(groups.snapshot().offsets()).isEmpty();
+        assertThat(groups.assignment(groups.join("t")).partitions().getFirst().committedOffset())
+                .isEmpty();
     }
 
     @Test

@@ -90,6 +90,7 @@ final class Assembly {
     }
 
     void forget(ClassicTurn turn) {
+        protocolType = "";
         if (!generation.equals(Generation.NONE)) {
             generation = Generation.NONE;
             turn.save(generation);
@@ -213,7 +214,7 @@ final class Assembly {
     private void end(ClassicTurn turn) {
         state = ClassicState.EMPTY;
         if (!generation.equals(Generation.NONE)) {
-            generation = new Generation(generation.number() + 1, "", "", "", 0);
+            generation = new Generation(generation.number() + 1, protocolType, "", "", 0);
             write(turn);
         }
     }

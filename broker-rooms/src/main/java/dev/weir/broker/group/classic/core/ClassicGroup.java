@@ -66,6 +66,11 @@ public final class ClassicGroup {
         return seats.isEmpty() && openIds.isEmpty();
     }
 
+    /// Returns whether the group has members. Clients that only received a member id do not count.
+    public boolean hasMembers() {
+        return !seats.isEmpty();
+    }
+
     /// Whether there is nothing to remember either.
     public boolean isVoid() {
         return isEmpty() && assembly.generation().equals(Generation.NONE);

@@ -20,6 +20,9 @@ public enum ClassicRefusal {
     TOO_LARGE,
     /// The cluster assigns this group's partitions, as long as it has members.
     OTHER_KIND,
+
+    /// A commit names a generation, but the group does not exist.
+    UNKNOWN_GROUP,
     /// This node does not coordinate the group, or no longer. Whoever asked looks for it anew.
     NOT_COORDINATOR
 }
