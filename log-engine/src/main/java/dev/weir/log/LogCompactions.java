@@ -75,12 +75,37 @@ final class LogCompactions {
         var cleanedTo = file.state().cleanedTo();
         var bytes = 0L;
         var newBytes = 0L;
+        var hasOverdue = false;
         for (var segment : segments) {
             bytes += segment.sizeBytes();
-            newBytes += segment.endOffset() > cleanedTo ? segment.sizeBytes() : 0;
+            if (segment.endOffset() > cleanedTo) {
+                newBytes += segment.sizeBytes();
+                hasOverdue |= isOverdue(segment, nowMs);
+            }
         }
         // A pass reads and writes everything: it waits until half of that is new.
-        return newBytes > 0 && 2 * newBytes >= bytes ? segments : List.of();
+        return hasOverdue || (newBytes > 0 && 2 * newBytes >= bytes) ? segments : List.of();
+    }
+
+    /// Whether `max.compaction.lag.ms` has passed since the segment's first append. That time is
+    /// not stored, so a recovered segment counts as overdue: compacting early keeps the deadline.
+    private boolean isOverdue(Segment segment, long nowMs) {
+        var config = log.config.compaction();
+        return config.hasMaxLag() && nowMs - segment.createdMs() >= config.maxLagMs();
+    }
+
+    boolean sealIfOverdue(long nowMs) {
+        var active = log.segments.last().orElse(null);
+        if (active == null
+                || active.isSealed()
+                || active.sizeBytes() == 0
+                || !log.isAtRest()
+                || !isOverdue(active, nowMs)) {
+            return false;
+        }
+        active.seal(log.endOffset);
+        log.addSnapshot();
+        return true;
     }
 
     /// Sealed, durable, committed and old enough, from the log's beginning on.

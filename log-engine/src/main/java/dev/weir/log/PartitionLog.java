@@ -299,8 +299,17 @@ public final class PartitionLog implements AutoCloseable {
         return removals.removeSome();
     }
 
+    /// Seals the active segment if its first append is older than `max.compaction.lag.ms`, so that
+    /// it can be compacted although no append rolls it. The next append starts a new segment.
+    ///
+    /// @param nowMs wall time
+    /// @return whether it was sealed; it can then be compacted after the next flush
+    public boolean sealForCompaction(long nowMs) {
+        return compactions.sealIfOverdue(nowMs);
+    }
+
     /// Begins to compact the log, if its topic asks for it and half of what a pass would read is
-    /// new. Does not touch the disk.
+    /// new or `max.compaction.lag.ms` has passed. Does not touch the disk.
     ///
     /// @param limitOffset exclusive: only what lies wholly below it. At most the high watermark
     /// @param nowMs wall time

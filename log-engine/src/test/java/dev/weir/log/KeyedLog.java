@@ -30,7 +30,7 @@ final class KeyedLog {
                     300,
                     true,
                     Retention.FOREVER,
-                    new Compaction(true, TOMBSTONE_MS, 0));
+                    new Compaction(true, TOMBSTONE_MS, 0, Compaction.NO_MAX_LAG));
 
     final PartitionLog log;
     int leaderEpoch;

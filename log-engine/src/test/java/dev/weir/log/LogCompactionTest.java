@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.log.compaction.Compaction;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
@@ -45,6 +46,68 @@ class LogCompactionTest {
         assertThat(keyed.log.logEndOffset()).isEqualTo(end);
         assertThat(keyed.log.sizeBytes()).isLessThan(sizeBytes / 4);
         assertThat(keyed.compact(5_000)).as("nothing new").isEqualTo(-1);
+    }
+
+    @Test
+    void maxLagCompactsTheActiveSegmentOfAnIdleLog() {
+        useLags(0, 5_000);
+        keyed.put("a", "1");
+        keyed.put("a", "2");
+        keyed.flush();
+        assertThat(keyed.log.sealForCompaction(4_999)).isFalse();
+        assertThat(keyed.compact(4_999)).isEqualTo(-1);
+
+        assertThat(keyed.log.sealForCompaction(5_000)).isTrue();
+        keyed.flush();
+
+        assertThat(keyed.compact(5_000)).isEqualTo(1);
+        assertThat(keyed.log.sealForCompaction(50_000)).as("nothing new").isFalse();
+        assertThat(keyed.compact(50_000)).as("nothing new").isEqualTo(-1);
+        keyed.put("b", "3");
+        keyed.flush();
+        for (var policy : POLICIES) {
+            var restarted = LogFixture.log(fixture.on(disk.crashed(policy)).open());
+            assertThat(KeyedLog.records(restarted))
+                    .extracting(record -> record.getValue())
+                    .containsExactly("2", "3");
+        }
+    }
+
+    @Test
+    void maxLagCompactsALogOfWhichLittleIsNew() {
+        for (var i = 0; i < 200; i++) {
+            keyed.put("k" + i, "old");
+        }
+        keyed.flush();
+        assertThat(keyed.compact(1)).isZero();
+        for (var i = 0; i < 30; i++) {
+            keyed.put("k" + i, "new");
+        }
+        keyed.flush();
+        assertThat(keyed.log.sealForCompaction(Long.MAX_VALUE)).as("no max lag").isFalse();
+        useLags(0, 5_000);
+
+        assertThat(keyed.compact(4_999)).isEqualTo(-1);
+        assertThat(keyed.compact(5_000)).isPositive();
+    }
+
+    @Test
+    void minLagWinsOverMaxLag() {
+        useLags(10_000, 5_000);
+        keyed.put("a", "1");
+        keyed.put("a", "2");
+        assertThat(keyed.log.sealForCompaction(5_000)).isTrue();
+        keyed.flush();
+
+        // The records have the timestamp 1,000.
+        assertThat(keyed.compact(10_999)).isEqualTo(-1);
+        assertThat(keyed.compact(11_000)).isEqualTo(1);
+    }
+
+    private void useLags(long minMs, long maxMs) {
+        var compaction = new Compaction(true, KeyedLog.TOMBSTONE_MS, minMs, maxMs);
+        keyed.log.configure(
+                new LogConfig(1_500, 1L << 40, 300, true, Retention.FOREVER, compaction));
     }
 
     @Test

@@ -39,6 +39,7 @@ final class SourceTopics {
                     "retention.bytes",
                     "delete.retention.ms",
                     "min.compaction.lag.ms",
+                    "max.compaction.lag.ms",
                     "message.timestamp.type",
                     "max.message.bytes");
 

@@ -69,7 +69,8 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                 ? new Compaction(
                         true,
                         ask.number(ConfigKeys.DELETE_RETENTION_MS),
-                        ask.number(ConfigKeys.MIN_COMPACTION_LAG_MS))
+                        ask.number(ConfigKeys.MIN_COMPACTION_LAG_MS),
+                        ask.number(ConfigKeys.MAX_COMPACTION_LAG_MS))
                 : Compaction.OFF;
     }
 

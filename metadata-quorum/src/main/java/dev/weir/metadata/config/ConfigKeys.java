@@ -143,6 +143,20 @@ public final class ConfigKeys {
                     EVERYWHERE,
                     "Records younger than this are not compacted.");
 
+    /// Bounds how long records wait for compaction (KIP-354).
+    public static final ConfigKey MAX_COMPACTION_LAG_MS =
+            new ConfigKey(
+                    "max.compaction.lag.ms",
+                    new ConfigKey.Type.WholeNumber(1, Long.MAX_VALUE),
+                    "ms",
+                    Long.toString(Long.MAX_VALUE),
+                    false,
+                    EVERYWHERE,
+                    "In a compacted topic, a segment is closed and compacted this long after its"
+                        + " first record was appended, even if the partition is idle or little of"
+                        + " it is new. Checked every 5 seconds. Must not be less than"
+                        + " `min.compaction.lag.ms`.");
+
     /// How old records may become.
     public static final ConfigKey RETENTION_MS =
             new ConfigKey(
@@ -277,6 +291,7 @@ public final class ConfigKeys {
                         CLEANUP_POLICY,
                         DELETE_RETENTION_MS,
                         MIN_COMPACTION_LAG_MS,
+                        MAX_COMPACTION_LAG_MS,
                         RETENTION_MS,
                         RETENTION_BYTES,
                         INDEX_INTERVAL_BYTES,

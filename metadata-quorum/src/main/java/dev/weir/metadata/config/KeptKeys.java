@@ -41,11 +41,6 @@ final class KeptKeys {
                 "0.5",
                 "The log is compacted when that is worth its cost.");
         ofTopic(
-                "max.compaction.lag.ms",
-                number(FOREVER, FOREVER),
-                String.valueOf(FOREVER),
-                "Old values go when compacting is worth its cost, and no time is promised.");
-        ofTopic(
                 "flush.ms",
                 number(0, FOREVER),
                 String.valueOf(FOREVER),

@@ -4,6 +4,7 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogConfig;
 import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.compaction.Compaction;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.recovery.LogScrub;
 import dev.weir.record.BatchCheck;
@@ -63,8 +64,8 @@ public final class LocalPartition implements Partition {
     /// Of the newest image: batches are checked before their turn.
     private volatile int batchBytesMax;
 
-    /// Whether the topic is compacted according to the newest image.
-    private volatile boolean requiresKeys;
+    /// The topic's compaction settings according to the newest image.
+    private volatile Compaction compaction = Compaction.OFF;
 
     private final OtherCopies copies;
 
@@ -138,7 +139,7 @@ public final class LocalPartition implements Partition {
         if (command.keepsOffsets()) {
             return BatchValidator.checkForCopy(batch, at, bytes, batchBytesMax);
         }
-        return requiresKeys
+        return compaction.isOn()
                 ? BatchValidator.checkForKeyedAppend(batch, at, bytes, batchBytesMax)
                 : BatchValidator.checkForAppend(batch, at, bytes, batchBytesMax);
     }
@@ -289,7 +290,7 @@ public final class LocalPartition implements Partition {
     private PartitionTask following(
             Assignment assignment, PartitionConfig config, LogConfig logConfig) {
         batchBytesMax = Math.min(services.batchBytesMax(), config.batchBytesMax());
-        requiresKeys = logConfig.compaction().isOn();
+        compaction = logConfig.compaction();
         return new PartitionTask.Follow(
                 logConfig, new ReplicaEvent.ImageChanged(assignment, config));
     }
@@ -311,6 +312,13 @@ public final class LocalPartition implements Partition {
     public void clean() {
         if (log.logEndOffset() > 0) {
             mailbox.post(new PartitionTask.Clean());
+        }
+    }
+
+    /// As [#clean], but only if the topic sets `max.compaction.lag.ms`. Call it every few seconds.
+    public void checkCompactionLag() {
+        if (compaction.hasMaxLag()) {
+            clean();
         }
     }
 

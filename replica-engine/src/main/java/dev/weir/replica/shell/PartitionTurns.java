@@ -324,6 +324,9 @@ final class PartitionTurns implements Turns<PartitionTask> {
                 services.clocks().mayExpire().getAsBoolean()
                         ? OptionalLong.of(wallMs())
                         : OptionalLong.empty();
+        if (expiryMs.isPresent() && log.sealForCompaction(expiryMs.getAsLong())) {
+            flush.want();
+        }
         // Who is in sync has every deletion below the high watermark, and keeps it while it is
         // away.
         var allInSync = now.isr().containsAll(now.replicas());

@@ -64,6 +64,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final long REOPEN_MS = 10_000;
 
+    /// One check seals an overdue segment, and the next one compacts it.
+    private static final long COMPACTION_LAG_CHECK_MS = 5_000;
+
     /// How old the time on disk may be that the next start compares its clock with.
     private static final long KNOWN_TIME_MS = TimeUnit.MINUTES.toMillis(10);
 
@@ -395,6 +398,7 @@ public final class DataDirectory implements AutoCloseable {
         scrubber.start();
         every(REOPEN_MS, "partitions to open again", partitions::reopen);
         every(retentionCheckMs, "retention", partitions::clean);
+        every(COMPACTION_LAG_CHECK_MS, "compaction lag", partitions::checkCompactionLag);
         every(KNOWN_TIME_MS, "known time", this::writeKnownTime);
         every(STRAYS_MS, "removal of strays", partitions::removeStrays);
     }

@@ -506,6 +506,11 @@ final class LocalPartitions implements PartitionRegistry {
         wakeSome();
     }
 
+    /// Seals and compacts segments that are older than their topic's `max.compaction.lag.ms`.
+    void checkCompactionLag() {
+        locals().forEach(LocalPartition::checkCompactionLag);
+    }
+
     /// Removes strays and damaged logs that are due. Waits for the disk.
     void removeStrays() {
         strays.removeDue();

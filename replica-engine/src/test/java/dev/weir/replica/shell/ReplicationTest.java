@@ -304,7 +304,7 @@ class ReplicationTest {
                         100,
                         true,
                         Retention.FOREVER,
-                        new Compaction(true, 0, 0));
+                        new Compaction(true, 0, 0, Compaction.NO_MAX_LAG));
         cluster.publish();
         cluster.settle();
     }

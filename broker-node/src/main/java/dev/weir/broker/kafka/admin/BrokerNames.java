@@ -70,6 +70,10 @@ final class BrokerNames {
                             ConfigType.LONG,
                             "min.compaction.lag.ms"),
                     of(
+                            "log.cleaner.max.compaction.lag.ms",
+                            ConfigType.LONG,
+                            "max.compaction.lag.ms"),
+                    of(
                             "log.message.timestamp.before.max.ms",
                             ConfigType.LONG,
                             "message.timestamp.before.max.ms"),

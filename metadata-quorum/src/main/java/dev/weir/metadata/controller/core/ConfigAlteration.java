@@ -87,7 +87,8 @@ final class ConfigAlteration {
             DecisionContext context) {
         return changes.entrySet().stream()
                 .flatMap(change -> problem(scope, change, context).stream())
-                .findFirst();
+                .findFirst()
+                .or(() -> CompactionLagRule.problem(scope, changes, context.image().configs()));
     }
 
     private static Optional<String> problem(

@@ -17,6 +17,7 @@ import dev.weir.metadata.record.TopicCreated;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /// Decides [CreateTopic]. A repetition with the same topic id is answered as the first time.
@@ -132,14 +133,8 @@ final class TopicCreation {
     }
 
     private static Optional<String> configProblem(CreateTopic command, DecisionContext context) {
-        var scope = new ConfigScope.Topic(command.topicId());
-        return command.configs().entrySet().stream()
-                .flatMap(
-                        entry ->
-                                context
-                                        .configRules()
-                                        .problem(scope, entry.getKey(), entry.getValue())
-                                        .stream())
-                .findFirst();
+        var changes = new TreeMap<String, Optional<String>>();
+        command.configs().forEach((key, value) -> changes.put(key, Optional.of(value)));
+        return ConfigAlteration.problem(new ConfigScope.Topic(command.topicId()), changes, context);
     }
 }
