@@ -41,7 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Details of the admin APIs on a single node. The expected values were observed on Kafka 4.3.1.
+/// Details of the admin APIs on a single node. The behavior follows Kafka 4.3.1.
 class KafkaAdminSemanticsTest {
 
     private static final ConfigResource BROKER = new ConfigResource(Type.BROKER, "1");
@@ -206,6 +206,18 @@ class KafkaAdminSemanticsTest {
         } finally {
             alter(BROKER, delete("log.retention.ms"));
         }
+    }
+
+    @Test
+    void brokerReportsTheSessionTimeoutsOfGroups() throws Exception {
+        assertThat(value(BROKER, "group.min.session.timeout.ms")).isEqualTo("1");
+        assertThat(value(BROKER, "group.max.session.timeout.ms")).isEqualTo("1800000");
+        assertThat(value(BROKER, "group.consumer.session.timeout.ms")).isEqualTo("45000");
+    }
+
+    @Test
+    void brokerKeyThatIsNotSetIsNull() throws Exception {
+        assertThat(value(BROKER, "broker.rack")).isNull();
     }
 
     @Test

@@ -4,6 +4,8 @@ package dev.weir.broker.kafka.admin;
 import dev.weir.broker.admin.ConfigValue;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.group.GroupTopic;
+import dev.weir.broker.group.classic.core.ClassicSettings;
+import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.image.ClusterImage;
@@ -43,6 +45,12 @@ final class DerivedBrokerConfigs {
 
     private static final List<Computed> COMPUTED =
             List.of(
+                    constant(
+                            "group.min.session.timeout.ms", ClassicSettings.MIN_SESSION_TIMEOUT_MS),
+                    constant(
+                            "group.max.session.timeout.ms", ClassicSettings.MAX_SESSION_TIMEOUT_MS),
+                    constant("group.initial.rebalance.delay.ms", GroupSettings.GATHERING_MS),
+                    constant("group.consumer.session.timeout.ms", GroupSettings.BEAT_SESSION_MS),
                     constant("offsets.topic.num.partitions", GroupTopic.PARTITIONS),
                     new Computed(
                             "offsets.topic.replication.factor",

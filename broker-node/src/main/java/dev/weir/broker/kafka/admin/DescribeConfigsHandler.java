@@ -118,9 +118,12 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
                         new ConfigValue(
                                 "", named.fixed(), Source.DEFAULT, named.fixed(), "", false);
             }
-            entries.add(
-                    entry(named.name(), named.type(), value, named.name())
-                            .setReadOnly(!named.isDynamic()));
+            var entry = entry(named.name(), named.type(), value, named.name());
+            if (!named.key().isEmpty() && !named.isDynamic() && value.value().isEmpty()) {
+                // An optional key that is not set, such as broker.rack, is null in Kafka.
+                entry.setValue(null).setSynonyms(List.of());
+            }
+            entries.add(entry.setReadOnly(!named.isDynamic()));
         }
         for (var derived : DerivedBrokerConfigs.of(byName, node.image())) {
             var name = derived.value().name();

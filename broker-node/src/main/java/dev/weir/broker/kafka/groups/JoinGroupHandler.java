@@ -7,6 +7,7 @@ import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.ClassicRefusal;
+import dev.weir.broker.group.classic.core.ClassicSettings;
 import dev.weir.broker.group.classic.core.Opaque;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
@@ -19,7 +20,6 @@ import org.apache.kafka.common.protocol.Errors;
 /// A program wants to be in a classic group's next generation. It waits for the others.
 public final class JoinGroupHandler implements Handler<JoinGroupRequestData> {
 
-    private static final int SESSION_MS_MAX = 30 * 60_000;
     private static final int FIRST_THAT_ASKS_TWICE = 4;
     private static final int FIRST_WITH_TYPE = 7;
     private static final int FIRST_THAT_SKIPS = 9;
@@ -32,7 +32,8 @@ public final class JoinGroupHandler implements Handler<JoinGroupRequestData> {
 
     @Override
     public void handle(JoinGroupRequestData request, Call call) {
-        if (request.sessionTimeoutMs() <= 0 || request.sessionTimeoutMs() > SESSION_MS_MAX) {
+        if (request.sessionTimeoutMs() < ClassicSettings.MIN_SESSION_TIMEOUT_MS
+                || request.sessionTimeoutMs() > ClassicSettings.MAX_SESSION_TIMEOUT_MS) {
             call.answer(refused(request, Errors.INVALID_SESSION_TIMEOUT));
             return;
         }

@@ -22,8 +22,12 @@ public record GroupSettings(
         int gatheringMs,
         int openIdMs) {
 
-    private static final long BEAT_SESSION_MS = 45_000;
-    private static final int GATHERING_MS = 500;
+    /// The default session timeout of members that use Kafka's consumer protocol (KIP-848).
+    public static final long BEAT_SESSION_MS = 45_000;
+
+    /// The default delay of an empty classic group's first rebalance.
+    public static final int GATHERING_MS = 500;
+
     private static final int OPEN_ID_MS = 3_000;
 
     /// The usual times of members without streams.
