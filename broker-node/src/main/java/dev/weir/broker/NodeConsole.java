@@ -5,6 +5,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.console.ConsoleDoor;
+import dev.weir.broker.console.Visitors;
 import dev.weir.broker.grpc.InnerServices;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.metadata.MetadataSource;
@@ -52,7 +53,7 @@ record NodeConsole(ConsoleDoor door, WeirClient client, ManagedChannel channel, 
         try {
             var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY);
             var node = new ConsoleDoor.Node(services, channel, client, metadata, state, registry);
-            var door = new ConsoleDoor(address.toSocketAddress(), names(config, address), node);
+            var door = new ConsoleDoor(address.toSocketAddress(), visitors(config, address), node);
             LOG.info("the console is at http://{}", address);
             return Optional.of(new NodeConsole(door, client, channel, inner));
         } catch (UncheckedIOException e) {
@@ -67,12 +68,13 @@ record NodeConsole(ConsoleDoor door, WeirClient client, ManagedChannel channel, 
         }
     }
 
-    private static Set<String> names(BrokerConfig config, HostPort address) {
+    /// Allows `console.hosts`, the node's own host names, and that of the listener at `address`.
+    static Visitors visitors(BrokerConfig config, HostPort address) {
         var names = new HashSet<>(config.get(BrokerConfigKey.CONSOLE_HOSTS));
         for (var each : List.of(address, config.listenAddress(), config.advertisedAddress())) {
             names.add(each.host().toLowerCase(Locale.ROOT));
         }
-        return Set.copyOf(names);
+        return new Visitors(Set.copyOf(names));
     }
 
     @Override

@@ -82,7 +82,8 @@ record NodeListeners(BrokerConfig config, EventLoops loops, NodeState state, Nod
                     new MetricsEndpoint(
                             address.toSocketAddress(),
                             metrics,
-                            () -> state.stage() == NodeState.Stage.READY));
+                            () -> state.stage() == NodeState.Stage.READY,
+                            NodeConsole.visitors(config, address)::metricsRefusal));
         } catch (UncheckedIOException e) {
             throw StartErrors.cannotListen("metrics.address", address, e);
         }

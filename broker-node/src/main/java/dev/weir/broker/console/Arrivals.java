@@ -15,7 +15,6 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.turns.StreamTimers;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The records of a topic as they come, for somebody who watches: those that match, and of many at
@@ -45,17 +43,27 @@ final class Arrivals implements AutoCloseable {
             JsonFormat.printer().omittingInsignificantWhitespace();
 
     private final String topic;
-    private final Predicate<Record> filter;
+    private final RecordFilter filter;
     private final Reader reader;
 
     /// The next offset of each partition.
     private final TreeMap<Integer, Long> places = new TreeMap<>();
 
+    /// Counts of the event that is being collected.
+    private static final class Counts {
+        int matches;
+
+        /// Records that were not tested, because they exceeded the limit on filter steps.
+        int skipped;
+
+        long steps;
+    }
+
     /// @param partition its number; empty: all
     /// @param filter as in `SearchRequest`
     record Wanted(String topic, String partition, String filter) {}
 
-    private Arrivals(String topic, Predicate<Record> filter, Reader reader) {
+    private Arrivals(String topic, RecordFilter filter, Reader reader) {
         this.topic = topic;
         this.filter = filter;
         this.reader = reader;
@@ -108,16 +116,17 @@ final class Arrivals implements AutoCloseable {
     }
 
     /// What came in this time, as JSON:
-    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0}`; empty if nothing did.
+    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`; empty if
+    /// nothing did.
     Optional<String> next(long withinMs) {
         long endMs = StreamTimers.nowMs() + withinMs;
         var found = new TreeMap<Integer, SearchResponse.Builder>();
-        var count = new int[1];
+        var count = new Counts();
         for (long leftMs = withinMs; leftMs > 0; leftMs = endMs - StreamTimers.nowMs()) {
             var batch = reader.pollBatch(Duration.ofMillis(leftMs));
             batch.ifPresent(each -> take(each, found, count));
         }
-        if (found.isEmpty()) {
+        if (found.isEmpty() && count.skipped == 0) {
             return Optional.empty();
         }
         var partitions = new ArrayList<String>();
@@ -133,21 +142,33 @@ final class Arrivals implements AutoCloseable {
                 "{\"partitions\":["
                         + String.join(",", partitions)
                         + "],\"more\":"
-                        + Math.max(0, count[0] - SHOWN_MAX)
+                        + Math.max(0, count.matches - SHOWN_MAX)
+                        + ",\"skipped\":"
+                        + count.skipped
                         + "}");
     }
 
     private void take(
-            FetchedBatch fetched, Map<Integer, SearchResponse.Builder> found, int[] count) {
+            FetchedBatch fetched, Map<Integer, SearchResponse.Builder> found, Counts count) {
         int partition = fetched.partition().partition();
         var batch = fetched.batch();
         places.merge(partition, batch.nextOffset(), Math::max);
         try (var records = RecordReader.open(batch)) {
             while (records.hasNext()) {
                 var record = records.next();
-                if (record.offset() >= fetched.fromOffset() && filter.test(record)) {
-                    count[0]++;
-                    if (count[0] <= SHOWN_MAX) {
+                if (record.offset() < fetched.fromOffset()) {
+                    continue;
+                }
+                var result =
+                        count.steps > RecordFilter.RECORD_STEPS_MAX
+                                ? RecordFilter.Result.SKIPPED
+                                : filter.test(record);
+                count.steps += filter.steps(record);
+                if (result == RecordFilter.Result.SKIPPED) {
+                    count.skipped++;
+                } else if (result == RecordFilter.Result.MATCH) {
+                    count.matches++;
+                    if (count.matches <= SHOWN_MAX) {
                         found.computeIfAbsent(partition, _ -> SearchResponse.newBuilder())
                                 .addRecords(RecordMessages.preview(record, VALUE_BYTES_MAX));
                     }

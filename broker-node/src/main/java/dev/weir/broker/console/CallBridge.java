@@ -8,7 +8,6 @@ import com.google.rpc.BadRequest;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.QuotaFailure;
 import com.google.rpc.RetryInfo;
-import com.sun.net.httpserver.HttpExchange;
 
 import dev.weir.broker.net.ErrorMapping;
 
@@ -22,12 +21,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /// Calls of the API in protobuf's JSON form, for browsers and `curl`: numbers of 64 bits are texts,
@@ -35,9 +31,6 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Only calls with one question and one answer.
 final class CallBridge {
-
-    /// Room for a record of 1 MiB in Base64.
-    static final int BODY_BYTES_MAX = 2 << 20;
 
     private static final long DEADLINE_S = 30;
 
@@ -80,24 +73,15 @@ final class CallBridge {
     /// Carries one call out, and waits for its answer.
     ///
     /// @param name `weir.v1.MetadataService/ListTopics`
-    Answer call(HttpExchange exchange, String name, Channel channel) throws IOException {
+    /// @param text the request as JSON
+    Answer call(String name, String text, Channel channel) {
         var method = methods.get(name);
         if (method == null) {
             return Answer.error(
                     Status.Code.UNIMPLEMENTED, "", "there is no call " + name + " with one answer");
         }
-        // A form of a stranger's page can send text that looks like JSON, but cannot call it so.
-        var type = Optional.ofNullable(exchange.getRequestHeaders().getFirst("Content-Type"));
-        if (!type.orElse("").replaceFirst(";.*", "").strip().equalsIgnoreCase("application/json")) {
-            return Answer.text(415, "send application/json");
-        }
-        var body = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX + 1);
-        if (body.length > BODY_BYTES_MAX) {
-            return Answer.text(413, "at most " + BODY_BYTES_MAX + " bytes");
-        }
         try {
             var question = method.question.newBuilderForType();
-            var text = new String(body, StandardCharsets.UTF_8);
             parser.merge(text.isBlank() ? "{}" : text, question);
             return Answer.json(printer.print(ask(method, question.build(), channel)));
         } catch (InvalidProtocolBufferException e) {

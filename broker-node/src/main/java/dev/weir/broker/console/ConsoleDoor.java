@@ -28,7 +28,6 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -54,9 +53,6 @@ public final class ConsoleDoor implements AutoCloseable {
 
     private static final int BACKLOG = 64;
 
-    /// With a body of [CallBridge#BODY_BYTES_MAX] each.
-    private static final int CALLS_MAX = 16;
-
     private static final int STREAMS_MAX = 128;
 
     /// Nothing is loaded from elsewhere, nothing runs that is not a file of ours, and nobody puts
@@ -69,7 +65,7 @@ public final class ConsoleDoor implements AutoCloseable {
 
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final Semaphore calls = new Semaphore(CALLS_MAX);
+    private final CallAdmission calls = new CallAdmission();
     private final Semaphore streams = new Semaphore(STREAMS_MAX);
     private final Visitors visitors;
     private final Node node;
@@ -95,11 +91,10 @@ public final class ConsoleDoor implements AutoCloseable {
 
     /// Serves from now on.
     ///
-    /// @param names by which browsers may call the node, besides addresses and `localhost`; lower
-    ///   case
+    /// @param visitors decides which requests of browsers are accepted
     /// @throws UncheckedIOException if the address cannot be bound
-    public ConsoleDoor(InetSocketAddress address, Set<String> names, Node node) {
-        this.visitors = new Visitors(names);
+    public ConsoleDoor(InetSocketAddress address, Visitors visitors, Node node) {
+        this.visitors = visitors;
         this.node = node;
         this.bridge = new CallBridge(node.services);
         this.schemas =
@@ -130,11 +125,6 @@ public final class ConsoleDoor implements AutoCloseable {
     private void answer(HttpExchange exchange) throws IOException {
         try (exchange) {
             guard(exchange.getResponseHeaders());
-            var refusal = visitors.refusal(exchange.getRequestHeaders());
-            if (refusal.isPresent()) {
-                Answer.error(Status.Code.PERMISSION_DENIED, "", refusal.get()).send(exchange);
-                return;
-            }
             route(exchange);
         } catch (IOException gone) {
             // Whoever asked does not wait for the answer.
@@ -155,14 +145,25 @@ public final class ConsoleDoor implements AutoCloseable {
 
     private void route(HttpExchange exchange) throws IOException {
         var path = exchange.getRequestURI().getPath();
+        var headers = exchange.getRequestHeaders();
+        boolean isQuery = path.equals("/events") || SCHEMA.matcher(path).matches();
+        var refusal =
+                exchange.getRequestMethod().equals("POST")
+                        ? visitors.callRefusal(headers)
+                        : isQuery ? visitors.queryRefusal(headers) : visitors.pageRefusal(headers);
+        if (refusal.isPresent()) {
+            Answer.error(Status.Code.PERMISSION_DENIED, "", refusal.get()).send(exchange);
+            return;
+        }
         switch (exchange.getRequestMethod()) {
             case "GET", "HEAD" -> {
-                if (path.equals("/events")) {
-                    events(exchange);
-                } else if (SCHEMA.matcher(path).matches()) {
-                    schemas.find(path.substring(path.lastIndexOf('/') + 1)).send(exchange);
-                } else {
+                if (!isQuery) {
+                    exchange.getResponseHeaders().set("Set-Cookie", Visitors.SET_COOKIE);
                     pages.answer(exchange, path);
+                } else if (path.equals("/events")) {
+                    events(exchange);
+                } else {
+                    schemas.find(path.substring(path.lastIndexOf('/') + 1)).send(exchange);
                 }
             }
             case "POST" -> call(exchange, path.substring(1));
@@ -179,19 +180,11 @@ public final class ConsoleDoor implements AutoCloseable {
             Answer.of(refusal.get()).send(exchange);
             return;
         }
-        if (!calls.tryAcquire()) {
-            Answer.of(overloaded("too many calls at once; repeat")).send(exchange);
-            return;
-        }
-        try {
-            var host = exchange.getRemoteAddress().getAddress().getHostAddress();
-            var marking =
-                    ForwardHeaders.marking(Principal.ANONYMOUS, DOOR, host.replaceFirst("%.*", ""));
-            bridge.call(exchange, method, ClientInterceptors.intercept(node.channel, marking))
-                    .send(exchange);
-        } finally {
-            calls.release();
-        }
+        var host = exchange.getRemoteAddress().getAddress().getHostAddress();
+        var marking =
+                ForwardHeaders.marking(Principal.ANONYMOUS, DOOR, host.replaceFirst("%.*", ""));
+        var channel = ClientInterceptors.intercept(node.channel, marking);
+        calls.serve(exchange, body -> bridge.call(method, body, channel));
     }
 
     private void events(HttpExchange exchange) throws IOException {

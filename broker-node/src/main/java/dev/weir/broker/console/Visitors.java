@@ -3,44 +3,92 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.Headers;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// Who may come in. The pages of strangers, open in the same browser, must not.
+/// Keeps foreign web pages, open in the operator's browser, away from the node's HTTP listeners.
+/// Each method returns the reason to reject a request, or empty to accept it. Thread-safe.
 ///
-/// A stranger may let the name of his page lead to this node. The browser then takes the node for
-/// his, but still says by which name it came. A page under another name that calls the node
-/// directly is told apart by `Sec-Fetch-Site`; an old browser, which does not send that, asks
-/// before it sends JSON, and gets no permission.
+/// - **DNS rebinding.** A foreign page can make its own host name resolve to this node. The browser
+///   then treats the node as that page's origin, but still sends the foreign name in `Host`.
+/// - **Cross-site requests.** Browsers label them with `Sec-Fetch-Site`, but only towards HTTPS and
+///   loopback addresses. Elsewhere a GET must carry [#COOKIE], which the static pages set and which
+///   browsers do not send cross-site. A POST must be JSON, which a browser sends cross-site only
+///   after a CORS preflight that the console never grants.
 ///
-/// @param names that lead to the console, in lower case
-record Visitors(Set<String> names) {
+/// @param names the host names allowed besides IP addresses and `localhost`, in lower case
+public record Visitors(Set<String> names) {
+
+    /// Not a secret: only its presence matters, and a foreign page cannot add it to a request.
+    private static final String COOKIE = "weir-same-site=1";
+
+    /// The `Set-Cookie` header of static pages.
+    static final String SET_COOKIE = COOKIE + "; SameSite=Strict; HttpOnly";
 
     private static final Pattern ADDRESS =
             Pattern.compile("\\[[0-9a-f:.%]+]|\\d{1,3}(\\.\\d{1,3}){3}");
 
-    /// Why a request is refused; empty: it is not.
-    Optional<String> refusal(Headers headers) {
-        var host = name(headers.getFirst("Host"));
-        if (!isKnown(host)) {
-            return Optional.of(
-                    "the console does not know the name "
-                            + host
-                            + ": use the node's address, or add the name to console.hosts");
-        }
+    private static final Optional<String> CROSS_SITE =
+            Optional.of("pages of another origin may not call this node");
+
+    /// Checks a request for a static page. These alone can be reached by a link from another site.
+    Optional<String> pageRefusal(Headers headers) {
+        boolean isNavigation = "navigate".equals(headers.getFirst("Sec-Fetch-Mode"));
+        return hostRefusal(headers)
+                .or(() -> isNavigation ? Optional.empty() : siteRefusal(headers));
+    }
+
+    /// Checks a POST request; the caller must also require the JSON content type.
+    Optional<String> callRefusal(Headers headers) {
+        return hostRefusal(headers).or(() -> siteRefusal(headers));
+    }
+
+    /// Checks a GET request that makes the node do work.
+    Optional<String> queryRefusal(Headers headers) {
+        boolean isUnproven =
+                isBrowser(headers)
+                        && !headers.containsKey("Sec-Fetch-Site")
+                        && headers.getOrDefault("Cookie", List.of()).stream()
+                                .noneMatch(cookies -> cookies.contains(COOKIE));
+        return callRefusal(headers).or(() -> isUnproven ? CROSS_SITE : Optional.empty());
+    }
+
+    /// Checks a request for `/metrics`. Only browsers are restricted, so that Prometheus can scrape
+    /// by any host name.
+    public Optional<String> metricsRefusal(Headers headers) {
+        return isBrowser(headers) ? callRefusal(headers) : Optional.empty();
+    }
+
+    /// Some browsers let a page replace `User-Agent` in same-origin requests, but they still send
+    /// `Accept-Language`, which scrapers and command-line tools do not.
+    private static boolean isBrowser(Headers headers) {
+        var agent = headers.getFirst("User-Agent");
+        var language = headers.getFirst("Accept-Language");
+        return (agent != null && agent.startsWith("Mozilla/"))
+                // Node.js sends "*".
+                || (language != null && !(language.equals("*") && "node".equals(agent)))
+                || headers.containsKey("Sec-Fetch-Site");
+    }
+
+    private static Optional<String> siteRefusal(Headers headers) {
         var site = headers.getFirst("Sec-Fetch-Site");
-        var mode = headers.getFirst("Sec-Fetch-Mode");
-        boolean isOwn =
-                site == null
-                        || site.equals("same-origin")
-                        || site.equals("none")
-                        // Somebody followed a link: a page is shown, and nothing is done.
-                        || "navigate".equals(mode);
-        return isOwn
+        boolean isOwn = site == null || site.equals("same-origin") || site.equals("none");
+        return isOwn ? Optional.empty() : CROSS_SITE;
+    }
+
+    private Optional<String> hostRefusal(Headers headers) {
+        var host = name(headers.getFirst("Host"));
+        return isKnown(host)
                 ? Optional.empty()
-                : Optional.of("pages of another origin may not call the console");
+                : Optional.of(
+                        "the node does not know the name "
+                                + host
+                                + ": use the node's address, or add the name to console.hosts");
     }
 
     private boolean isKnown(String host) {
@@ -50,7 +98,7 @@ record Visitors(Set<String> names) {
                 || names.contains(host);
     }
 
-    private static String name(String host) {
+    private static String name(@Nullable String host) {
         return host == null ? "" : host.toLowerCase(Locale.ROOT).replaceFirst(":\\d*$", "");
     }
 }

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -140,5 +141,59 @@ class SearchTest {
         assertThatThrownBy(() -> all(search("orders", "/(/")))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageContaining("filter");
+    }
+
+    private static void createTopic(String name, List<String> values) {
+        AdminServiceGrpc.newBlockingStub(node.channel())
+                .createTopic(
+                        CreateTopicRequest.newBuilder().setName(name).setPartitions(1).build());
+        for (var value : values) {
+            var record = NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(value));
+            ProduceServiceGrpc.newBlockingStub(node.channel())
+                    .append(
+                            AppendRequest.newBuilder()
+                                    .setTopic(TopicRef.newBuilder().setName(name))
+                                    .setRecords(RecordSet.newBuilder().addRecords(record))
+                                    .build());
+        }
+    }
+
+    @Test
+    void reportsRecordsTooLargeForThePatternAndSearchesPastThem() {
+        createTopic("large", List.of("aab", "a".repeat(900_000), "ab"));
+
+        var response =
+                FetchServiceGrpc.newBlockingStub(node.channel())
+                        .search(search("large", "/a{0,1000}b/").build());
+
+        assertThat(response.getRecordsList())
+                .extracting(each -> each.getRecord().getOffset())
+                .containsExactly(2L, 0L);
+        assertThat(response.getSkippedRecords()).isEqualTo(1);
+        assertThat(response.getEnded()).isTrue();
+    }
+
+    @Test
+    void expensivePatternSearchesLessPerCallAndStillFindsEveryMatch() {
+        var request = search("orders", "/:\\d*00,|y{1000}/");
+
+        var first = FetchServiceGrpc.newBlockingStub(node.channel()).search(request.build());
+
+        assertThat(first.getSearchedRecords()).isBetween(1L, 500L);
+        assertThat(all(request))
+                .extracting(each -> each.getRecord().getOffset())
+                .containsExactlyElementsOf(
+                        LongStream.range(1, 50).map(i -> RECORDS - 100 * i).boxed().toList());
+    }
+
+    @Test
+    void findsEveryLargeRecordOnceWhenAStretchExceedsTheLimits() {
+        createTopic("wide", Collections.nCopies(8, "x".repeat(900_000)));
+
+        for (var filter : List.of("", "/x|y{30}/")) {
+            assertThat(all(search("wide", filter).setMaxValueBytes(1 << 20)))
+                    .extracting(each -> each.getRecord().getOffset())
+                    .containsExactly(7L, 6L, 5L, 4L, 3L, 2L, 1L, 0L);
+        }
     }
 }

@@ -34,12 +34,14 @@ class ConsoleDoorTest {
 
     private static TestNode node;
     private static int port;
+    private static int metricsPort;
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @BeforeAll
     static void start(@TempDir Path directory) {
         port = TestNode.freePort();
+        metricsPort = TestNode.freePort();
         node =
                 TestNode.start(
                         directory,
@@ -49,7 +51,9 @@ class ConsoleDoorTest {
                                 "console.address",
                                 "127.0.0.1:" + port,
                                 "console.hosts",
-                                "ops.example"));
+                                "ops.example",
+                                "metrics.address",
+                                "127.0.0.1:" + metricsPort));
         post("weir.v1.AdminService/CreateTopic", "{\"name\":\"orders\",\"partitions\":2}");
     }
 
@@ -89,7 +93,11 @@ class ConsoleDoorTest {
 
     /// A request as it goes over the wire, for headers that no well-behaved client sends.
     private static String raw(String request) throws IOException {
-        try (var socket = new Socket("127.0.0.1", port)) {
+        return raw(port, request);
+    }
+
+    private static String raw(int listenerPort, String request) throws IOException {
+        try (var socket = new Socket("127.0.0.1", listenerPort)) {
             socket.setSoTimeout(20_000);
             socket.getOutputStream()
                     .write(request.replace("\n", "\r\n").getBytes(StandardCharsets.ISO_8859_1));
@@ -306,5 +314,128 @@ class ConsoleDoorTest {
                     .isInstanceOf(BrokerStartException.class)
                     .hasMessageContaining("console.address");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "GET /events?topic=orders",
+                "HEAD /events",
+                "GET /schemas/1",
+                "POST /weir.v1.MetadataService/ListTopics"
+            })
+    void crossSiteNavigationReachesOnlyStaticPages(String request) throws IOException {
+        for (var site : List.of("cross-site", "same-site")) {
+            var headers = "Host: 127.0.0.1\nSec-Fetch-Mode: navigate\nSec-Fetch-Site: " + site;
+
+            assertThat(raw(request + " HTTP/1.1\n" + headers + "\n\n")).isEqualTo("HTTP/1.1 403");
+        }
+    }
+
+    @Test
+    void browserWithoutFetchMetadataNeedsTheSameSiteCookie() throws IOException {
+        var request = "GET /events HTTP/1.1\nHost: 10.1.2.3\nUser-Agent: Mozilla/5.0\n";
+        var cookie = get("").headers().firstValue("Set-Cookie").orElseThrow();
+
+        assertThat(cookie).contains("SameSite=Strict");
+        assertThat(raw(request + "\n")).isEqualTo("HTTP/1.1 403");
+        assertThat(raw(request + "Cookie: a=b; " + cookie.replaceFirst(";.*", "") + "\n\n"))
+                .isEqualTo("HTTP/1.1 200");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/metrics, node-1.example, User-Agent: Prometheus/3.5.0, 200",
+        "/metrics, evil.example, User-Agent: Mozilla/5.0, 403",
+        "/metrics, evil.example, Accept-Language: en, 403",
+        "/metrics, 127.0.0.1, Sec-Fetch-Site: cross-site, 403",
+        "/metrics, 127.0.0.1, User-Agent: Mozilla/5.0, 200",
+        "/metrics, ops.example, User-Agent: Mozilla/5.0, 200",
+        "/health, node-1.example, User-Agent: Mozilla/5.0, 200"
+    })
+    void metricsAreServedToScrapersByAnyNameAndToBrowsersByKnownNames(
+            String path, String host, String header, int status) throws IOException {
+        assertThat(
+                        raw(
+                                metricsPort,
+                                "GET "
+                                        + path
+                                        + " HTTP/1.1\nHost: "
+                                        + host
+                                        + "\n"
+                                        + header
+                                        + "\n\n"))
+                .isEqualTo("HTTP/1.1 " + status);
+    }
+
+    @Test
+    void slowRequestsDoNotBlockCallsOrScrapes() throws IOException {
+        var head =
+                "POST /weir.v1.MetadataService/ListTopics HTTP/1.1\r\n"
+                        + "Host: localhost\r\n"
+                        + "Content-Type: application/json\r\n"
+                        + "Expect: 100-continue\r\n"
+                        + "Content-Length: 100\r\n\r\n"
+                        + "{";
+        var sockets = new ArrayList<Socket>();
+        try {
+            for (int i = 0; i < 40; i++) {
+                var call = new Socket("127.0.0.1", port);
+                sockets.add(call);
+                call.getOutputStream().write(head.getBytes(StandardCharsets.ISO_8859_1));
+                // The interim response shows that the server is handling the request.
+                assertThat(call.getInputStream().readNBytes(12))
+                        .asString()
+                        .isEqualTo("HTTP/1.1 100");
+                var scrape = new Socket("127.0.0.1", metricsPort);
+                sockets.add(scrape);
+                scrape.getOutputStream().write('G');
+            }
+
+            assertThat(post("weir.v1.MetadataService/ListTopics", "{}").statusCode())
+                    .isEqualTo(200);
+            assertThat(raw(metricsPort, "GET /metrics HTTP/1.1\nHost: localhost\n\n"))
+                    .isEqualTo("HTTP/1.1 200");
+        } finally {
+            for (var socket : sockets) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void largeBodiesReturnTheirShareOfTheBudget() {
+        var body = "{" + " ".repeat(2_000_000) + "}";
+
+        for (int i = 0; i < 16; i++) {
+            assertThat(post("weir.v1.MetadataService/ListTopics", body).statusCode())
+                    .isEqualTo(200);
+        }
+    }
+
+    @Test
+    void rejectsOversizedFiltersNumbersAndSearchTexts() {
+        var search = "{\"topic\":{\"name\":\"orders\"},%s}";
+        var digits = "7".repeat(2_000_000);
+        var text = "İ".repeat(900_000);
+        var fields =
+                List.of(
+                        "\"filter\":\"" + "word ".repeat(20_000) + "\"",
+                        "\"filter\":\"/" + "(".repeat(20_000) + ")".repeat(20_000) + "/\"",
+                        "\"filter\":\"/(((a{100}){100}){100}){100}/\"",
+                        "\"partition\":" + digits,
+                        "\"beforeOffset\":\"" + digits + "\"",
+                        "\"beforeOffset\":1e999999999",
+                        "\"partition\":1e-999999999");
+        var answers = new ArrayList<HttpResponse<String>>();
+
+        fields.forEach(
+                field -> answers.add(post("weir.v1.FetchService/Search", search.formatted(field))));
+        answers.add(post("weir.v1.SurveyService/SearchTopics", "{\"namePart\":\"" + text + "\"}"));
+        answers.add(post("weir.v1.SurveyService/SearchGroups", "{\"namePart\":\"" + text + "\"}"));
+        answers.add(post("weir.v1.SurveyService/ListChanges", "{\"text\":\"" + text + "\"}"));
+
+        assertThat(answers)
+                .allSatisfy(answer -> assertThat(answer.body()).contains("INVALID_REQUEST"));
     }
 }

@@ -20,6 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.GroupSubscribedToTopicException;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
@@ -198,6 +199,19 @@ class KafkaGroupsTest {
             consumer.subscribe(
                     new org.apache.kafka.clients.consumer.SubscriptionPattern("pattern-.*"));
             pollUntil(List.of(consumer), read, () -> read.size() == 40);
+        }
+    }
+
+    @Test
+    void rejectsSubscriptionPatternThatIsTooComplex() {
+        try (var consumer = consumer("consumer", "complex-pattern", Map.of())) {
+            consumer.subscribe(
+                    new org.apache.kafka.clients.consumer.SubscriptionPattern(
+                            "(((a{100}){100}){100}){100}"));
+
+            assertThatThrownBy(() -> pollUntil(List.of(consumer), new ArrayList<>(), () -> false))
+                    .isInstanceOf(InvalidRegularExpression.class)
+                    .hasMessageContaining("too complex");
         }
     }
 

@@ -16,6 +16,10 @@ final class MetricsPage {
                 serves `GET /metrics` in Prometheus' text format and `GET /health` (200 while it serves, else 503) over HTTP,
                 without authentication: keep the address on loopback or on a private network.
 
+                Scrapers may use any host name. A browser, recognized by its `User-Agent`, `Accept-Language` or `Sec-Fetch-Site`
+                header, gets `/metrics` only by an IP address, `localhost`, one of the node's own names or a name in `console.hosts`,
+                and not from a page of another site. This protects against DNS rebinding.
+
                 Names are `weir_<area>_<thing>_<unit>`. No meter is per topic, partition or client, so their number does not grow
                 with use. The JVM's meters (`jvm_*`, `process_*`, `system_*`) and Ratis' (`ratis_*`) are there too, under their
                 own names.

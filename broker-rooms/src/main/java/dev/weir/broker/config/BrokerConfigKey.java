@@ -201,10 +201,10 @@ public record BrokerConfigKey<T>(
                     ConfigType.hosts(),
                     "",
                     "",
-                    "Further names by which browsers reach the console, a proxy's for example. The"
-                            + " node's own addresses and `localhost` are always taken; any other"
-                            + " name is refused, so that no page of a stranger reaches the console"
-                            + " through the reader's browser.");
+                    "Further names by which browsers reach the console and `/metrics`, a proxy's"
+                        + " for example. The node's own addresses and `localhost` are always taken;"
+                        + " any other name is refused, so that no page of a stranger reaches the"
+                        + " console through the reader's browser.");
     public static final BrokerConfigKey<Secret<URI>> SCHEMA_REGISTRY =
             optional(
                     "schema.registry",

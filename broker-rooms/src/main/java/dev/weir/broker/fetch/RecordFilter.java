@@ -1,28 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.fetch;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
 import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.limits.core.BoundedPattern;
+import dev.weir.broker.limits.core.PatternResult;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
 
-import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/// What people type to find records. Nothing of it is run as code, and a regular expression takes
-/// time in proportion to the text, whatever it is.
+/// Selects records by words, a regular expression or a comparison. Thread-safe.
+///
+/// The cost of testing a record is known beforehand, in *steps*: the record's size in bytes times a
+/// factor that depends on the filter. A step takes at most some tens of nanoseconds. A record that
+/// would take more than [#RECORD_STEPS_MAX] is not tested.
 public final class RecordFilter {
+
+    /// Allows any regular expression of up to about 90 instructions on a record of 1 MiB.
+    public static final long RECORD_STEPS_MAX = 100_000_000;
+
+    /// In UTF-16 code units.
+    private static final int LENGTH_MAX = 4_096;
+
+    private static final int WORDS_MAX = 100;
+
+    /// A substring search compares about this many characters in one step.
+    private static final int CHARACTERS_PER_STEP = 32;
+
+    /// The fixed cost of a record and of each of its headers, expressed as bytes.
+    private static final int OVERHEAD_BYTES = 8;
 
     private static final Pattern COMPARISON =
             Pattern.compile(
@@ -35,55 +50,120 @@ public final class RecordFilter {
     /// Words, and what stands in quotes as one.
     private static final Pattern WORD = Pattern.compile("\"([^\"]+)\"|(\\S+)");
 
-    private RecordFilter() {}
+    private final Predicate<Record> predicate;
+    private final int stepsPerByte;
 
-    /// @throws ApiException `INVALID_REQUEST`
-    public static Predicate<Record> of(String text) {
+    /// The outcome of testing one record.
+    public enum Result {
+        MATCH,
+        NO_MATCH,
+        /// The record is too large for this filter and was not tested.
+        SKIPPED
+    }
+
+    private RecordFilter(Predicate<Record> predicate, int stepsPerByte) {
+        this.predicate = predicate;
+        this.stepsPerByte = stepsPerByte;
+    }
+
+    /// Tests `record`, unless that would take more than [#RECORD_STEPS_MAX] steps.
+    public Result test(Record record) {
+        if (stepsPerByte > 1 && sizeBytes(record) * stepsPerByte > RECORD_STEPS_MAX) {
+            return Result.SKIPPED;
+        }
+        return predicate.test(record) ? Result.MATCH : Result.NO_MATCH;
+    }
+
+    /// Returns an upper bound on the steps that decoding and testing `record` take.
+    public long steps(Record record) {
+        long sizeBytes = sizeBytes(record);
+        return sizeBytes * stepsPerByte > RECORD_STEPS_MAX ? sizeBytes : sizeBytes * stepsPerByte;
+    }
+
+    private static long sizeBytes(Record record) {
+        long bytes = OVERHEAD_BYTES + length(record.key()) + length(record.value());
+        for (var header : record.headers()) {
+            bytes += OVERHEAD_BYTES + header.key().length() + length(header.value());
+        }
+        return bytes;
+    }
+
+    private static long length(@Nullable ByteBuffer bytes) {
+        return bytes == null ? 0 : bytes.remaining();
+    }
+
+    /// Parses a filter. A blank one matches every record.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if it is malformed, too long or too complex
+    public static RecordFilter of(String text) {
+        if (text.length() > LENGTH_MAX) {
+            throw invalid("has " + text.length() + " characters; the limit is " + LENGTH_MAX);
+        }
         if (text.isBlank()) {
-            return _ -> true;
+            return new RecordFilter(_ -> true, 1);
         }
         if (text.length() > 2 && text.startsWith("/") && text.endsWith("/")) {
             return matching(text.substring(1, text.length() - 1));
         }
         var comparison = COMPARISON.matcher(text);
         if (comparison.matches()) {
-            return comparing(
-                    comparison.group(1),
-                    List.of(comparison.group(2).replaceFirst("^\\.", "").split("\\.", -1)),
-                    comparison.group(3),
-                    literal(comparison.group(4)));
+            var predicate =
+                    comparing(
+                            comparison.group(1),
+                            List.of(comparison.group(2).replaceFirst("^\\.", "").split("\\.", -1)),
+                            comparison.group(3),
+                            literal(comparison.group(4)));
+            return new RecordFilter(predicate, 1);
         }
         if (UNFINISHED.matches(text)) {
-            throw new ApiException(
-                    ApiError.badField(
-                            "filter", "is not finished: what is it to be compared with?"));
+            throw invalid("is not finished: what is it to be compared with?");
         }
-        return words(text.toLowerCase(Locale.ROOT));
+        return words(lowerCase(text));
+    }
+
+    private static ApiException invalid(String reason) {
+        return new ApiException(ApiError.badField("filter", reason));
     }
 
     /// All of them, wherever each is.
-    private static Predicate<Record> words(String text) {
+    private static RecordFilter words(String text) {
+        var words = new ArrayList<String>();
         var found = WORD.matcher(text);
-        Predicate<Record> all = _ -> true;
         while (found.find()) {
-            var word = found.group(1) == null ? found.group(2) : found.group(1);
-            all =
-                    all.and(
-                            record ->
-                                    anyText(
-                                            record,
-                                            each -> each.toLowerCase(Locale.ROOT).contains(word)));
+            words.add(found.group(1) == null ? found.group(2) : found.group(1));
         }
-        return all;
+        if (words.size() > WORDS_MAX) {
+            throw invalid("has " + words.size() + " words; the limit is " + WORDS_MAX);
+        }
+        return new RecordFilter(
+                record -> {
+                    var missing = new ArrayList<>(words);
+                    return anyText(
+                            record,
+                            each -> {
+                                missing.removeIf(lowerCase(each)::contains);
+                                return missing.isEmpty();
+                            });
+                },
+                words.size() + text.length() / CHARACTERS_PER_STEP);
     }
 
-    private static Predicate<Record> matching(String expression) {
-        try {
-            var pattern = Pattern.compile(expression);
-            return record -> anyText(record, each -> pattern.matcher(each).find());
-        } catch (PatternSyntaxException e) {
-            throw new ApiException(ApiError.badField("filter", String.valueOf(e.getMessage())));
-        }
+    /// Replaces the dotted capital I and the forms of sigma first: `String.toLowerCase` treats them
+    /// specially, and takes quadratic time for a text full of them.
+    private static String lowerCase(String text) {
+        return text.replace('\u0130', 'i')
+                .replace('\u03a3', '\u03c3')
+                .replace('\u03c2', '\u03c3')
+                .toLowerCase(Locale.ROOT);
+    }
+
+    private static RecordFilter matching(String expression) {
+        return switch (BoundedPattern.compile(expression)) {
+            case BoundedPattern pattern ->
+                    new RecordFilter(
+                            record -> anyText(record, pattern::isFoundIn), pattern.programSize());
+            case PatternResult.Rejected(var reason) -> throw invalid(reason);
+        };
     }
 
     private static boolean anyText(Record record, Predicate<String> test) {
@@ -108,6 +188,7 @@ public final class RecordFilter {
 
     private static Predicate<Record> comparing(
             String of, List<String> path, String operator, String wanted) {
+        var number = Decimal.parse(wanted);
         return record -> {
             var found =
                     switch (of) {
@@ -120,53 +201,30 @@ public final class RecordFilter {
                                         .orElse(null);
                         default -> field(text(record.value()), path);
                     };
-            return found != null && holds(found, operator, wanted);
+            if (found == null) {
+                return false;
+            }
+            // As numbers if both are, otherwise as text.
+            int order =
+                    number.flatMap(right -> Decimal.parse(found).map(left -> left.compareTo(right)))
+                            .orElseGet(() -> found.compareTo(wanted));
+            return holds(operator, order);
         };
     }
 
     /// A JSON field as text; `null` if there is none, or the value is no JSON.
     private static @Nullable String field(String json, List<String> path) {
-        if (path.getFirst().isEmpty()) {
-            return json;
-        }
-        try {
-            JsonElement at = JsonParser.parseString(json);
-            for (var name : path) {
-                if (at.isJsonObject() && at.getAsJsonObject().has(name)) {
-                    at = at.getAsJsonObject().get(name);
-                } else if (at.isJsonArray() && name.matches("\\d{1,6}")) {
-                    int index = Integer.parseInt(name);
-                    if (index >= at.getAsJsonArray().size()) {
-                        return null;
-                    }
-                    at = at.getAsJsonArray().get(index);
-                } else {
-                    return null;
-                }
-            }
-            return at.isJsonPrimitive() ? at.getAsString() : at.toString();
-        } catch (JsonParseException | StackOverflowError notJson) {
-            return null;
-        }
+        return path.getFirst().isEmpty() ? json : JsonField.find(json, path);
     }
 
-    private static boolean holds(String found, String operator, String wanted) {
+    private static boolean holds(String operator, int order) {
         return switch (operator) {
-            case "==" -> found.equals(wanted) || compare(found, wanted) == 0;
-            case "!=" -> !found.equals(wanted) && compare(found, wanted) != 0;
-            case "<" -> compare(found, wanted) < 0;
-            case "<=" -> compare(found, wanted) <= 0;
-            case ">" -> compare(found, wanted) > 0;
-            default -> compare(found, wanted) >= 0;
+            case "==" -> order == 0;
+            case "!=" -> order != 0;
+            case "<" -> order < 0;
+            case "<=" -> order <= 0;
+            case ">" -> order > 0;
+            default -> order >= 0;
         };
-    }
-
-    /// As numbers, if both are.
-    private static int compare(String found, String wanted) {
-        try {
-            return new BigDecimal(found).compareTo(new BigDecimal(wanted));
-        } catch (NumberFormatException text) {
-            return found.compareTo(wanted);
-        }
     }
 }

@@ -1,52 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-
-import dev.weir.turns.NamedThreads;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /// `GET /metrics` in Prometheus' text format, and `GET /health`: 200 while the node serves, else
 /// 503. Nothing else.
 ///
-/// **Threading:** two threads of its own; further requests wait in a short queue, then are dropped.
+/// **Threading:** a virtual thread per request, so that slow clients do not block others. Two
+/// scrapes are rendered at a time.
 public final class MetricsEndpoint implements AutoCloseable {
 
-    private static final int THREADS = 2;
-    private static final int WAITING_MAX = 16;
+    private static final int SCRAPES_MAX = 2;
     private static final int BACKLOG = 16;
     private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
     private final HttpServer server;
-    private final ThreadPoolExecutor threads;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Semaphore scrapes = new Semaphore(SCRAPES_MAX);
+    private final Function<Headers, Optional<String>> refusal;
 
     /// Listens from now on.
     ///
     /// @param ready whether the node serves
+    /// @param refusal returns the reason to reject a request for `/metrics`, or empty to serve it
     /// @throws UncheckedIOException if the address cannot be bound
-    public MetricsEndpoint(InetSocketAddress address, NodeMetrics metrics, BooleanSupplier ready) {
+    public MetricsEndpoint(
+            InetSocketAddress address,
+            NodeMetrics metrics,
+            BooleanSupplier ready,
+            Function<Headers, Optional<String>> refusal) {
+        this.refusal = refusal;
         try {
             server = HttpServer.create(address, BACKLOG);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        threads =
-                new ThreadPoolExecutor(
-                        THREADS,
-                        THREADS,
-                        1,
-                        TimeUnit.MINUTES,
-                        new ArrayBlockingQueue<>(WAITING_MAX),
-                        new NamedThreads("metrics"));
         server.setExecutor(threads);
         server.createContext("/", exchange -> answer(exchange, metrics, ready));
         server.start();
@@ -63,7 +64,7 @@ public final class MetricsEndpoint implements AutoCloseable {
         threads.shutdownNow();
     }
 
-    private static void answer(HttpExchange exchange, NodeMetrics metrics, BooleanSupplier ready)
+    private void answer(HttpExchange exchange, NodeMetrics metrics, BooleanSupplier ready)
             throws IOException {
         try (exchange) {
             if (!exchange.getRequestMethod().equals("GET")) {
@@ -71,7 +72,7 @@ public final class MetricsEndpoint implements AutoCloseable {
                 return;
             }
             switch (exchange.getRequestURI().getPath()) {
-                case "/metrics" -> send(exchange, 200, metrics.scrape());
+                case "/metrics" -> scrape(exchange, metrics);
                 case "/health" -> {
                     boolean serves = ready.getAsBoolean();
                     send(exchange, serves ? 200 : 503, serves ? "ready\n" : "not ready\n");
@@ -79,6 +80,22 @@ public final class MetricsEndpoint implements AutoCloseable {
                 default -> send(exchange, 404, "/metrics or /health\n");
             }
         }
+    }
+
+    private void scrape(HttpExchange exchange, NodeMetrics metrics) throws IOException {
+        var reason = refusal.apply(exchange.getRequestHeaders());
+        if (reason.isPresent()) {
+            send(exchange, 403, reason.get() + "\n");
+            return;
+        }
+        String text;
+        scrapes.acquireUninterruptibly();
+        try {
+            text = metrics.scrape();
+        } finally {
+            scrapes.release();
+        }
+        send(exchange, 200, text);
     }
 
     private static void send(HttpExchange exchange, int status, String text) throws IOException {

@@ -69,7 +69,7 @@ public final class GroupSearch {
             Survey survey,
             Function<String, Trend> trends,
             Predicate<String> maySee) {
-        var part = question.namePart.toLowerCase(Locale.ROOT);
+        var part = SearchText.lowerCase("name_part", question.namePart);
         var found = new ArrayList<Row>();
         var ofKind = new EnumMap<Kind, Integer>(Kind.class);
         for (var lag : survey.groups().values()) {

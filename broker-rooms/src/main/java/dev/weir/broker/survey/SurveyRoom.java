@@ -243,7 +243,7 @@ public final class SurveyRoom {
         if (known.isPresent()) {
             return CompletableFuture.completedStage(known);
         }
-        var part = question.text.toLowerCase(Locale.ROOT);
+        var part = SearchText.lowerCase("text", question.text);
         return metadata.past(
                 history ->
                         changes.keep(

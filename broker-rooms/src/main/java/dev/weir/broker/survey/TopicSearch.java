@@ -86,7 +86,7 @@ public final class TopicSearch {
     /// @param maySee whether the caller may know of a topic
     public static Answer run(
             Question question, ClusterImage image, Survey survey, Predicate<String> maySee) {
-        var part = question.namePart.toLowerCase(Locale.ROOT);
+        var part = SearchText.lowerCase("name_part", question.namePart);
         var found = new ArrayList<Row>();
         var ofKind = new EnumMap<Kind, Integer>(Kind.class);
         int inAll = 0;

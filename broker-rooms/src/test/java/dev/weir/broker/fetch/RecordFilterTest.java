@@ -5,19 +5,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
+@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RecordFilterTest {
 
     private static final String ORDER =
@@ -29,6 +33,12 @@ class RecordFilterTest {
     }
 
     private static boolean finds(String filter, String value) {
+        var result = test(filter, value);
+        assertThat(result).isNotEqualTo(RecordFilter.Result.SKIPPED);
+        return result == RecordFilter.Result.MATCH;
+    }
+
+    private static RecordFilter.Result test(String filter, String value) {
         var record =
                 new Record(
                         7,
@@ -95,5 +105,83 @@ class RecordFilterTest {
         assertThat(finds("/(a+)+$/", "a".repeat(50_000) + "!")).isFalse();
 
         assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isLessThan(Duration.ofSeconds(5));
+    }
+
+    @Test
+    void rejectsOversizedFiltersAsInvalidRequests() {
+        var filters =
+                List.of(
+                        "word ".repeat(20_000),
+                        "w ".repeat(101),
+                        "/" + "(".repeat(20_000) + ")".repeat(20_000) + "/",
+                        "/" + "(".repeat(2_000) + ")".repeat(2_000) + "/",
+                        "/(((a{100}){100}){100}){100}/",
+                        "value.n > " + "7".repeat(900_000));
+
+        for (var filter : filters) {
+            assertThatThrownBy(() -> RecordFilter.of(filter))
+                    .isInstanceOfSatisfying(
+                            ApiException.class,
+                            e ->
+                                    assertThat(e.error().reason())
+                                            .isEqualTo(ErrorReason.INVALID_REQUEST));
+        }
+    }
+
+    @Test
+    void comparesHugeNumbersAndExponentsAsNumbers() {
+        assertThat(finds("value.n > 5", "{\"n\":1" + "7".repeat(900_000) + "}")).isTrue();
+        assertThat(finds("value.n < 5", "{\"n\":0." + "7".repeat(900_000) + "}")).isTrue();
+        assertThat(finds("value.n > 5", "{\"n\":1e" + "9".repeat(900_000) + "}")).isTrue();
+        assertThat(finds("value.n < 1e999999999", "{\"n\":5}")).isTrue();
+        assertThat(finds("value.n > 1e-99999999999", "{\"n\":0.001}")).isTrue();
+        assertThat(finds("value > 5", "1e" + "0".repeat(900_000) + "x")).isFalse();
+    }
+
+    @Test
+    void ordersNumbersAsBigDecimalDoes() {
+        var numbers =
+                "0 -0 0.0 1 +1 1. 01.00 .1 0.10 1e-1 10 1E+1 9.99 -1 -10 -9.5 -.5e1 100 101 0e5"
+                        .split(" ");
+
+        for (var left : numbers) {
+            for (var right : numbers) {
+                int order =
+                        Decimal.parse(left)
+                                .orElseThrow()
+                                .compareTo(Decimal.parse(right).orElseThrow());
+                assertThat(Integer.signum(order))
+                        .as("%s and %s", left, right)
+                        .isEqualTo(new BigDecimal(left).compareTo(new BigDecimal(right)));
+            }
+        }
+    }
+
+    @Test
+    void comparesNestedValuesAsCompactJsonAndUsesTheLastDuplicate() {
+        assertThat(
+                        finds(
+                                "value.a == {\"b\":[1.50,null,true,\"c\"]}",
+                                "{\"a\": {\"b\": [1.50, null, true, \"c\"]}}"))
+                .isTrue();
+        assertThat(finds("value.a == null", "{\"a\":null}")).isTrue();
+        assertThat(finds("value.a == 2", "{\"a\":1,\"a\":2}")).isTrue();
+        assertThat(finds("value.a == 1", "{\"a\":1,")).isFalse();
+        assertThat(finds("value.a == 1", "")).isFalse();
+    }
+
+    @Test
+    void skipsRecordsThatAreTooLargeForThePattern() {
+        var value = "a".repeat(900_000);
+
+        assertThat(test("/a{0,1000}b/", value)).isEqualTo(RecordFilter.Result.SKIPPED);
+        assertThat(finds("/a{0,1000}b/", "aab")).isTrue();
+        assertThat(finds("/[0-9a-f]{32}-/", value + "-")).isTrue();
+    }
+
+    @Test
+    void ignoresCaseInLinearTime() {
+        assertThat(finds("needle", "İ".repeat(450_000) + "NEEDLE")).isTrue();
+        assertThat(finds("οδός", "Σ".repeat(450_000) + " ΟΔΌΣ")).isTrue();
     }
 }

@@ -18,7 +18,10 @@ final class KeptKeys {
 
     private static final long FOREVER = Long.MAX_VALUE;
     private static final List<String> YES_OR_NO = List.of("true", "false");
-    private static final String REPLICAS = "\\*|(\\d+:\\d+(,\\d+:\\d+)*)?";
+
+    /// Possessive, because `java.util.regex` otherwise recurses once for each list element.
+    private static final String REPLICAS = "\\*|(?:\\d++:\\d++(?:,\\d++:\\d++)*+)?";
+
     private static final TreeMap<String, ConfigKey> BY_NAME = new TreeMap<>();
 
     static {

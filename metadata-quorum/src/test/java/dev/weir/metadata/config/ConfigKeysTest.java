@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 
 class ConfigKeysTest {
 
@@ -117,6 +118,22 @@ class ConfigKeysTest {
     private static ConfigResolver.Resolved resolve(
             ClusterImage image, Map<String, String> file, ConfigKey key) {
         return new ConfigResolver(image.configs(), 1, file).forTopic(key, TOPIC, 1);
+    }
+
+    @Test
+    void validatesTheLongestReplicaListOnASmallStack() throws Exception {
+        var replicas = "0:1" + ",0:1".repeat(1_000);
+        var task =
+                new FutureTask<>(
+                        () ->
+                                ConfigKeys.problem(
+                                        OF_TOPIC,
+                                        "leader.replication.throttled.replicas",
+                                        replicas));
+
+        Thread.ofPlatform().stackSize(160 << 10).start(task);
+
+        assertThat(task.get()).isEmpty();
     }
 
     @Test

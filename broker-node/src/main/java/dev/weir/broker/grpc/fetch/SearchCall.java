@@ -21,18 +21,22 @@ import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.Partition;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /// One call's look through a partition that this node leads, from the end backwards.
 ///
 /// A log is read forwards. So it reads a stretch before the place where it stands, keeps what
 /// matches, and goes on with the stretch before that one. Stretches grow while they are small.
+///
+/// The work is bounded in [RecordFilter] steps. A stretch that turns out too expensive is abandoned
+/// and replaced by one of at most half its length. Of a stretch's matches, only the newest that fit
+/// into a response are retained.
 ///
 /// **Threading:** reads and decodes on workers, one after the other.
 final class SearchCall {
@@ -51,6 +55,12 @@ final class SearchCall {
     /// A stretch of this size is not made longer.
     private static final long STRETCH_BYTES = 1 << 20;
 
+    /// A call responds after the stretch in which it exceeds this many filter steps.
+    private static final long CALL_STEPS_MAX = 64_000_000;
+
+    /// A stretch is abandoned when it exceeds this many filter steps before its last offset.
+    private static final long STRETCH_STEPS_MAX = 32_000_000;
+
     private static final int READ_BYTES = 1 << 20;
 
     /// What an answer holds, but for its last record.
@@ -58,7 +68,7 @@ final class SearchCall {
 
     private final FetchContext context;
     private final SearchRequest request;
-    private final Predicate<Record> filter;
+    private final RecordFilter filter;
     private final Partition replica;
     private final PartitionErrors errors;
     private final Consumer<SearchResponse> onAnswer;
@@ -67,7 +77,11 @@ final class SearchCall {
     private final List<FoundRecord> found = new ArrayList<>();
 
     /// Of the stretch under way, the oldest first.
-    private final List<FoundRecord> inStretch = new ArrayList<>();
+    private final ArrayDeque<FoundRecord> inStretch = new ArrayDeque<>();
+
+    /// The offsets of records that were too large for the filter. Each such record is larger than
+    /// 20 kB, so the limits on steps also limit this list.
+    private final List<Long> skipped = new ArrayList<>();
 
     private long startOffset;
     private long endOffset;
@@ -78,6 +92,18 @@ final class SearchCall {
     private long stretch = STRETCH;
     private long stretchStart;
     private long stretchBytes;
+    private long stretchSteps;
+    private long stretchFoundBytes;
+    private long stretchRecords;
+    private long stretchOldestMs;
+
+    /// Whether older matches of the current stretch were dropped to bound memory.
+    private boolean hasDroppedMatches;
+
+    /// The length with which the current stretch must be restarted; 0 if it is not abandoned.
+    private long shorterStretch;
+
+    private long steps;
     private long foundBytes;
     private long searchedBytes;
     private long searchedRecords;
@@ -184,6 +210,7 @@ final class SearchCall {
                 found.size() >= recordsMax()
                         || foundBytes >= FOUND_BYTES_MAX
                         || searchedBytes >= SEARCHED_BYTES_MAX
+                        || steps >= CALL_STEPS_MAX
                         || before <= startOffset
                         || isOldEnough()
                         || isCancelled.get();
@@ -191,8 +218,19 @@ final class SearchCall {
             answer();
             return;
         }
+        startStretch();
+    }
+
+    private void startStretch() {
         stretchStart = Math.max(startOffset, before - stretch);
         stretchBytes = 0;
+        stretchSteps = 0;
+        stretchFoundBytes = 0;
+        stretchRecords = 0;
+        stretchOldestMs = Long.MAX_VALUE;
+        hasDroppedMatches = false;
+        shorterStretch = 0;
+        skipped.removeIf(offset -> offset < before);
         inStretch.clear();
         read(stretchStart, false);
     }
@@ -203,14 +241,27 @@ final class SearchCall {
 
     /// The stretch goes on at an offset, or ends there.
     private void onward(long next) {
+        if (shorterStretch > 0 && !isCancelled.get()) {
+            stretch = shorterStretch;
+            startStretch();
+            return;
+        }
         if (next < before && !isCancelled.get()) {
             read(next, false);
             return;
         }
         found.addAll(inStretch.reversed());
-        foundBytes += inStretch.stream().mapToLong(FoundRecord::getSerializedSize).sum();
-        before = stretchStart;
-        stretch = stretchBytes < STRETCH_BYTES ? stretch * 4 : Math.max(1, stretch / 2);
+        foundBytes += stretchFoundBytes;
+        searchedBytes += stretchBytes;
+        searchedRecords += stretchRecords;
+        steps += stretchSteps;
+        oldestMs = Math.min(oldestMs, stretchOldestMs);
+        before = hasDroppedMatches ? inStretch.getFirst().getRecord().getOffset() : stretchStart;
+        if (stretchBytes >= STRETCH_BYTES) {
+            stretch = Math.max(1, stretch / 2);
+        } else if (stretchSteps * 4 < STRETCH_STEPS_MAX && stretch < endOffset - startOffset) {
+            stretch *= 4;
+        }
         nextStretch();
     }
 
@@ -218,11 +269,10 @@ final class SearchCall {
     private long take(FetchOutcome.Data data, long from) {
         long next = from;
         for (var batch : RecordBatches.in(data.slice().buffer())) {
-            if (batch.baseOffset() >= before) {
+            if (batch.baseOffset() >= before || shorterStretch > 0) {
                 return before;
             }
             stretchBytes += batch.sizeBytes();
-            searchedBytes += batch.sizeBytes();
             next = Math.max(next, batch.nextOffset());
             if (!batch.isControl() && batch.nextOffset() > from) {
                 take(batch, from);
@@ -239,16 +289,41 @@ final class SearchCall {
                 if (record.offset() < from || record.offset() >= before) {
                     continue;
                 }
-                searchedRecords++;
-                oldestMs = Math.min(oldestMs, record.timestampMs());
-                boolean isYoung =
-                        !request.hasSinceMs() || record.timestampMs() >= request.getSinceMs();
-                if (isYoung && filter.test(record)) {
-                    inStretch.add(found(record));
+                stretchSteps += filter.steps(record);
+                long remaining = before - record.offset() - 1;
+                if (stretchSteps > STRETCH_STEPS_MAX && remaining > 0) {
+                    shorterStretch = Math.clamp(record.offset() - stretchStart, 1, remaining);
+                    return;
                 }
+                test(record);
             }
         } catch (RecordFormatException damaged) {
             // The others are worth more than an error.
+        }
+    }
+
+    private void test(Record record) {
+        stretchRecords++;
+        stretchOldestMs = Math.min(stretchOldestMs, record.timestampMs());
+        if (request.hasSinceMs() && record.timestampMs() < request.getSinceMs()) {
+            return;
+        }
+        switch (filter.test(record)) {
+            case MATCH -> retain(found(record));
+            case SKIPPED -> skipped.add(record.offset());
+            case NO_MATCH -> {}
+        }
+    }
+
+    /// Adds a match, and drops the oldest ones as long as the others still fill a response.
+    private void retain(FoundRecord match) {
+        inStretch.add(match);
+        stretchFoundBytes += match.getSerializedSize();
+        while (inStretch.size() > recordsMax()
+                || stretchFoundBytes - inStretch.getFirst().getSerializedSize()
+                        >= FOUND_BYTES_MAX) {
+            stretchFoundBytes -= inStretch.removeFirst().getSerializedSize();
+            hasDroppedMatches = true;
         }
     }
 
@@ -277,9 +352,13 @@ final class SearchCall {
                 SearchResponse.newBuilder()
                         .addAllRecords(records)
                         .setNextBeforeOffset(next)
-                        .setEnded(next <= startOffset || (next == before && isOldEnough()))
+                        .setEnded(
+                                next <= startOffset
+                                        || (next == before && !hasDroppedMatches && isOldEnough()))
                         .setSearchedBytes(searchedBytes)
                         .setSearchedRecords(searchedRecords)
+                        .setSkippedRecords(
+                                skipped.stream().filter(offset -> offset >= next).count())
                         .setLogStartOffset(startOffset)
                         .setHighWatermark(endOffset);
         if (oldestMs != Long.MAX_VALUE) {

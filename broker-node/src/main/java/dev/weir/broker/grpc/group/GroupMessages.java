@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.group;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
-
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.CommitAnswer;
@@ -21,6 +18,8 @@ import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClient;
+import dev.weir.broker.limits.core.BoundedPattern;
+import dev.weir.broker.limits.core.PatternResult;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.metadata.codec.ProtoValues;
@@ -98,13 +97,9 @@ public final class GroupMessages {
         }
         wanted.getTopicsList().forEach(TopicErrors::requireName);
         text("subscription.topic_pattern", wanted.getTopicPattern());
-        try {
-            Pattern.compile(wanted.getTopicPattern());
-        } catch (PatternSyntaxException e) {
-            throw new ApiException(
-                    ApiError.badField(
-                            "subscription.topic_pattern",
-                            "is no RE2 expression: " + e.getDescription()));
+        if (BoundedPattern.compile(wanted.getTopicPattern())
+                instanceof PatternResult.Rejected(var reason)) {
+            throw new ApiException(ApiError.badField("subscription.topic_pattern", reason));
         }
         text("subscription.rack", wanted.getRack());
         return GroupViews.read(wanted);

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.groups;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
-
 import dev.weir.broker.group.Memberships;
 import dev.weir.broker.group.core.Assignor;
 import dev.weir.broker.group.core.GroupEffect;
@@ -13,6 +10,8 @@ import dev.weir.broker.group.core.SubscriptionChanges;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
+import dev.weir.broker.limits.core.BoundedPattern;
+import dev.weir.broker.limits.core.PatternResult;
 import dev.weir.metadata.name.TopicPartition;
 
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -59,6 +58,14 @@ public final class ConsumerGroupHeartbeatHandler
             call.answer(refused(request, wrong));
             return;
         }
+        var regex = request.subscribedTopicRegex();
+        if (regex != null
+                && BoundedPattern.compile(regex) instanceof PatternResult.Rejected(var reason)) {
+            call.answer(
+                    refused(request, Errors.INVALID_REGULAR_EXPRESSION)
+                            .setErrorMessage("SubscribedTopicRegex " + reason));
+            return;
+        }
         boolean isGoing = request.memberEpoch() < 0;
         var _ =
                 (isGoing ? part(request, call) : beat(request, call))
@@ -80,12 +87,7 @@ public final class ConsumerGroupHeartbeatHandler
         if (assignor != null && assignor(assignor).isEmpty()) {
             return Errors.UNSUPPORTED_ASSIGNOR;
         }
-        try {
-            Pattern.compile(Members.text(request.subscribedTopicRegex()));
-            return Errors.NONE;
-        } catch (PatternSyntaxException _) {
-            return Errors.INVALID_REGULAR_EXPRESSION;
-        }
+        return Errors.NONE;
     }
 
     private static Optional<Assignor> assignor(String name) {

@@ -191,6 +191,9 @@ class GroupServiceTest {
                                         .setSubscription(
                                                 Subscription.newBuilder().setTopicPattern("("))))
                 .isEqualTo(ErrorReason.INVALID_REQUEST);
+        var huge = Subscription.newBuilder().setTopicPattern("(((a{100}){100}){100}){100}");
+        assertThat(joining(TestMember.of("strict").setSubscription(huge)))
+                .isEqualTo(ErrorReason.INVALID_REQUEST);
     }
 
     @Test

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-import com.google.re2j.Pattern;
-
+import dev.weir.broker.limits.core.BoundedPattern;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.name.TopicName;
@@ -62,7 +61,10 @@ public final class SubscribedTopics {
     }
 
     private List<TopicImage> find(String expression) {
-        var pattern = Pattern.compile(expression);
+        if (!(BoundedPattern.compile(expression) instanceof BoundedPattern pattern)) {
+            // New subscriptions are validated, but an earlier version may have stored this one.
+            return List.of();
+        }
         var matching = new ArrayList<TopicImage>();
         for (var entry : topics.idByName().entrySet()) {
             if (!TopicName.isInternal(entry.getKey()) && pattern.matches(entry.getKey())) {

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.survey;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+
+import java.util.Locale;
+
+/// Validates the text by which topics, groups or metadata changes are searched. Stateless.
+final class SearchText {
+
+    /// In UTF-16 code units; longer than any name. Lower-casing some letters takes quadratic time.
+    private static final int LENGTH_MAX = 1_024;
+
+    private SearchText() {}
+
+    /// Returns `text` in lower case.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` for `field` if the text is too long
+    static String lowerCase(String field, String text) {
+        if (text.length() > LENGTH_MAX) {
+            throw new ApiException(
+                    ApiError.badField(
+                            field,
+                            "has " + text.length() + " characters; the limit is " + LENGTH_MAX));
+        }
+        return text.toLowerCase(Locale.ROOT);
+    }
+}
