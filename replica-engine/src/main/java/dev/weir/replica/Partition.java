@@ -30,7 +30,8 @@ public interface Partition {
     /// thread; cold data by a reader thread; what waits, when something is committed.
     PendingFetch fetch(FetchCommand command, FetchListener listener);
 
-    /// Answers where a position is.
+    /// Answers where a position is. A leader that is the only in-sync replica first waits up to one
+    /// second for a pending flush, unless the answer does not depend on the high watermark.
     ///
     /// @param leaderEpoch highest leader epoch the asker has seen; a lower leader refuses
     void listOffsets(

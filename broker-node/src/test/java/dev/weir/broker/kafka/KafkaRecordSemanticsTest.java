@@ -12,9 +12,13 @@ import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -145,6 +149,47 @@ class KafkaRecordSemanticsTest {
                 .containsExactly(7_000, 3_000);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, -1})
+    void acknowledgedRecordIsVisibleToTheNextRequest(int acks) {
+        var topic = topic(Map.of());
+        for (long offset = 0; offset < 60; offset++) {
+            assertThat(produce(acks, topic, batch(Compression.NONE, 1, _ -> true)).baseOffset())
+                    .isEqualTo(offset);
+
+            switch ((int) (offset % 3)) {
+                case 0 -> assertThat(latestOffset(topic)).isEqualTo(offset + 1);
+                case 1 -> assertThat(fetch(topic, offset).sizeInBytes()).isPositive();
+                default -> assertThat(deleteRecords(topic, offset + 1)).isEqualTo(offset + 1);
+            }
+        }
+    }
+
+    private static long latestOffset(String topic) {
+        var partition = new ListOffsetsRequestData.ListOffsetsPartition().setTimestamp(-1);
+        var request = new ListOffsetsRequestData().setReplicaId(-1);
+        request.topics()
+                .add(
+                        new ListOffsetsRequestData.ListOffsetsTopic()
+                                .setName(topic)
+                                .setPartitions(List.of(partition)));
+        var response = client.ask(Api.LIST_OFFSETS, 7, request, new ListOffsetsResponseData());
+        return response.topics().getFirst().partitions().getFirst().offset();
+    }
+
+    /// Returns the new log start offset, or -1 after an error.
+    private static long deleteRecords(String topic, long offset) {
+        var partition = new DeleteRecordsRequestData.DeleteRecordsPartition().setOffset(offset);
+        var request = new DeleteRecordsRequestData().setTimeoutMs(10_000);
+        request.topics()
+                .add(
+                        new DeleteRecordsRequestData.DeleteRecordsTopic()
+                                .setName(topic)
+                                .setPartitions(List.of(partition)));
+        var response = client.ask(Api.DELETE_RECORDS, 2, request, new DeleteRecordsResponseData());
+        return response.topics().iterator().next().partitions().iterator().next().lowWatermark();
+    }
+
     private static String topic(Map<String, String> configs) {
         var name = "topic-" + TOPICS.incrementAndGet();
         weir.admin().createTopic(new NewTopic(name, 2, 1, configs), false);
@@ -181,7 +226,7 @@ class KafkaRecordSemanticsTest {
     }
 
     private static MemoryRecords fetch(String topic, long offset) {
-        var request = RecordRequests.fetch(topic, 0, offset);
+        var request = RecordRequests.fetch(topic, 0, offset).setMaxWaitMs(10_000);
         var response = client.ask(Api.FETCH, 12, request, new FetchResponseData());
         return (MemoryRecords) response.responses().getFirst().partitions().getFirst().records();
     }

@@ -21,6 +21,7 @@ import dev.weir.replica.ProduceCommand;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.Assignment;
 import dev.weir.replica.core.BatchSummary;
+import dev.weir.replica.core.FlushWaiters;
 import dev.weir.replica.core.IsrOutcome;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.LogState;
@@ -191,7 +192,19 @@ public final class LocalPartition implements Partition {
     @Override
     public void listOffsets(
             OffsetQuestion question, OptionalInt leaderEpoch, ListOffsetsListener listener) {
-        reader.listOffsets(question, leaderEpoch, listener);
+        Runnable lookup = () -> reader.listOffsets(question, leaderEpoch, listener);
+        var view = turns.view();
+        boolean dependsOnHighWatermark =
+                !(question instanceof OffsetQuestion.Earliest
+                        || question instanceof OffsetQuestion.EndOfEpoch);
+        boolean isDelayed =
+                dependsOnHighWatermark
+                        && FlushWaiters.isFlushPending(view)
+                        && mailbox.offerInline(
+                                new PartitionTask.AwaitFlush(view.logEndOffset(), lookup));
+        if (!isDelayed) {
+            lookup.run();
+        }
     }
 
     @Override

@@ -45,6 +45,12 @@ sealed interface PartitionTask {
     /// The cleaner, which was busy, has time for this log.
     record CleanerFree() implements PartitionTask {}
 
+    /// Delays an offset lookup for a pending flush; see [dev.weir.replica.core.FlushWaiters].
+    ///
+    /// @param endOffset the log end offset when the lookup arrived
+    /// @param lookup runs exactly once, in a turn
+    record AwaitFlush(long endOffset, Runnable lookup) implements PartitionTask {}
+
     /// A flush slot is this partition's.
     record FlushSlot() implements PartitionTask {}
 

@@ -6,6 +6,7 @@ import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
+import dev.weir.replica.core.FlushWaiters;
 import dev.weir.replica.core.PartitionReplica;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.PushedBatches;
@@ -52,6 +53,7 @@ final class PartitionTurns implements Turns<PartitionTask> {
     private final PushFeeds feeds;
     private final TurnEffects turnEffects;
     private final Room room;
+    private final FlushWaiters<Runnable> flushWaiters = new FlushWaiters<>();
 
     // They begin small: there is one of each for every partition, used or not.
     private final ArrayList<QueuedProduce> appends = new ArrayList<>(1);
@@ -166,6 +168,11 @@ final class PartitionTurns implements Turns<PartitionTask> {
                 clean();
                 cleaning.looked();
             }
+            case PartitionTask.AwaitFlush(long endOffset, var lookup) -> {
+                if (!flushWaiters.tryAdd(lookup, endOffset, services.clocks().monotonicMs())) {
+                    resume(lookup);
+                }
+            }
             case PartitionTask.FlushSlot _ -> beginFlush();
             case PartitionTask.FlushRan(FlushTicket ticket) -> {
                 ranDuringCut.add(ticket);
@@ -219,6 +226,7 @@ final class PartitionTurns implements Turns<PartitionTask> {
         view = replica.view();
         giveBack();
         turnEffects.deliver(view);
+        resumeLookups();
         feeds.pump(view, fresh);
         fresh = null;
         // Behind the pushes: what a follower does with them takes longer than a flush here.
@@ -255,6 +263,7 @@ final class PartitionTurns implements Turns<PartitionTask> {
             view = replica.view();
             giveBack();
             turnEffects.deliver(view);
+            resumeLookups();
             if (inHand != null && !inHand.isAnswered()) {
                 inHand.answer(new ProduceOutcome.LogDirOffline(reason, false));
             }
@@ -267,6 +276,21 @@ final class PartitionTurns implements Turns<PartitionTask> {
                     .addKeyValue("partition", log.partition())
                     .setCause(e)
                     .log("A partition could not be taken offline in order");
+        }
+    }
+
+    private void resumeLookups() {
+        if (!flushWaiters.isEmpty()) {
+            flushWaiters.takeDue(view, services.clocks().monotonicMs()).forEach(this::resume);
+        }
+    }
+
+    /// A listener that throws must not take the partition offline.
+    private void resume(Runnable lookup) {
+        try {
+            lookup.run();
+        } catch (RuntimeException e) {
+            LOG.error("An offset listener of {} failed", log.partition(), e);
         }
     }
 

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Holds offset lookups until the leader has flushed what it had appended when they arrived.
+///
+/// When the leader is the only in-sync replica, Kafka shows a record as soon as it is acknowledged
+/// with `acks=1`. With `durability=fsync` the high watermark waits for the flush, so a lookup right
+/// after the acknowledgement would miss the record. Delaying the lookup gives Kafka's result
+/// without exposing records that a crash could lose.
+///
+/// Not thread-safe. Holds at most 1,024 lookups, each for at most one second.
+///
+/// @param <T> a suspended lookup
+public final class FlushWaiters<T> {
+
+    private static final int WAITERS_MAX = 1_024;
+    private static final long WAIT_MS = 1_000;
+
+    private record Waiter<T>(T lookup, long endOffset, long deadlineMs) {}
+
+    private final ArrayDeque<Waiter<T>> waiters = new ArrayDeque<>(0);
+
+    /// Whether only the leader's own flush keeps the high watermark below the log end offset.
+    public static boolean isFlushPending(ReplicaView view) {
+        return view.highWatermark() < view.logEndOffset()
+                && view.highWatermark() >= view.durableEndOffset()
+                && view.role() instanceof ReplicaRole.Leader
+                && view.isr().size() == 1
+                && !view.closed();
+    }
+
+    /// Suspends a lookup until the high watermark reaches `endOffset`.
+    ///
+    /// @param nowMs monotonic time
+    /// @return `false` if too many are waiting; the caller then answers at once
+    public boolean tryAdd(T lookup, long endOffset, long nowMs) {
+        return waiters.size() < WAITERS_MAX
+                && waiters.add(new Waiter<>(lookup, endOffset, nowMs + WAIT_MS));
+    }
+
+    /// Whether no lookup is waiting.
+    public boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
+    /// Removes and returns, in arrival order, the lookups whose offset is reached or whose time is
+    /// up. Returns all of them if a flush would no longer raise the high watermark.
+    ///
+    /// @param nowMs monotonic time
+    public List<T> takeDue(ReplicaView view, long nowMs) {
+        var due = new ArrayList<T>();
+        while (!waiters.isEmpty() && isDue(waiters.getFirst(), view, nowMs)) {
+            due.add(waiters.removeFirst().lookup());
+        }
+        return due;
+    }
+
+    private static boolean isDue(Waiter<?> waiter, ReplicaView view, long nowMs) {
+        return waiter.endOffset() <= view.highWatermark()
+                || waiter.deadlineMs() <= nowMs
+                || !isFlushPending(view);
+    }
+}
