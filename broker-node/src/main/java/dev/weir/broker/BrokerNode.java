@@ -247,9 +247,9 @@ public final class BrokerNode implements AutoCloseable {
     /// Bytes of clients' records that other nodes are still to be sent.
     private void held(long bytes) {
         if (bytes > 0) {
-            budgets.clients().charge(bytes);
-        } else if (budgets.clients().discharge(-bytes)) {
-            var _ = Thread.ofVirtual().start(() -> budgets.clients().release(0));
+            budgets.clients().produce().charge(bytes);
+        } else if (budgets.clients().produce().discharge(-bytes)) {
+            var _ = Thread.ofVirtual().start(() -> budgets.clients().produce().release(0));
         }
     }
 

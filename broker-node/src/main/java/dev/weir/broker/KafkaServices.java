@@ -128,6 +128,7 @@ final class KafkaServices {
 
     private void records(Handlers handlers, NodeView node) {
         var leaders = new Leaders(node, parts.partitions());
+        long sessionBytes = MemoryShares.of(parts.config()).clientBytes();
         var missing = new MissingTopics(admin.topics(), parts.config().createsTopicsOnUse());
         handlers.servePipelined(
                         Api.PRODUCE,
@@ -136,7 +137,7 @@ final class KafkaServices {
                 .serve(
                         Api.FETCH,
                         FetchRequestData::new,
-                        new FetchHandler(router, leaders, timers, parts.metrics()))
+                        new FetchHandler(router, leaders, timers, parts.metrics(), sessionBytes))
                 .serve(
                         Api.LIST_OFFSETS,
                         ListOffsetsRequestData::new,

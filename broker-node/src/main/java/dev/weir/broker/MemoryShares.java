@@ -3,22 +3,27 @@ package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.ListenerMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.replica.core.Lane;
 
-/// How the budgets of a node divide `in.flight.memory.percent`: a third is for the requests of
-/// clients, a third for those that other nodes forward, a third for batches from leaders, of which
-/// each lane has its part.
+/// Derives the memory limits of a node from `in.flight.memory.percent`.
 ///
-/// Behind what a budget lets in, as many bytes may wait ([MemoryBudget]), and those are in memory
-/// too: a budget's limit is half of its share.
+/// That share of the heap is divided into thirds: requests of clients, requests forwarded by other
+/// nodes, and batches from leaders. A [MemoryBudget] may hold twice its limit when its queue is
+/// full, so each limit is half of its third.
 ///
-/// @param clientBytes limit for requests of clients
-/// @param forwardedBytes limit for requests that other nodes forward
-/// @param laneBytes limit for each lane of batches from leaders
+/// Records on their way to consumers are mostly outside the heap. They may take the same share
+/// again: two thirds for clients and one third for other nodes. `Consume` streams decode on the
+/// heap, and may take half of the share.
+///
+/// @param clientBytes the limit for produce requests of clients
+/// @param forwardedBytes the limit for produce requests that other nodes forward
+/// @param laneBytes the limit for each lane of batches from leaders
 record MemoryShares(long clientBytes, long forwardedBytes, long laneBytes) {
 
-    /// @param heapBytes the most that the process may use
+    /// @param heapBytes the maximum size of the heap
     static MemoryShares of(long heapBytes, int percent) {
         long limit = heapBytes / 100 * percent / 3 / 2;
         return new MemoryShares(limit, limit, limit / Lane.values().length);
@@ -28,5 +33,26 @@ record MemoryShares(long clientBytes, long forwardedBytes, long laneBytes) {
         return of(
                 Runtime.getRuntime().maxMemory(),
                 config.get(BrokerConfigKey.IN_FLIGHT_MEMORY_PERCENT));
+    }
+
+    /// Creates the budgets of the client listener.
+    ListenerMemory forClients() {
+        return new ListenerMemory(
+                new MemoryBudget(clientBytes),
+                new MemoryBudget(clientBytes),
+                new FetchMemory(4 * clientBytes));
+    }
+
+    /// Creates the limit for large batches in `Consume` streams.
+    FetchMemory forConsumeStreams() {
+        return new FetchMemory(3 * clientBytes);
+    }
+
+    /// Creates the budgets of the internal listener.
+    ListenerMemory forNodes() {
+        return new ListenerMemory(
+                new MemoryBudget(forwardedBytes),
+                new MemoryBudget(forwardedBytes),
+                new FetchMemory(2 * forwardedBytes));
     }
 }

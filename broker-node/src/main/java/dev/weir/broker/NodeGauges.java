@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.metadata.AssignedOffset;
@@ -77,8 +78,21 @@ final class NodeGauges {
     }
 
     static void registerBudgets(NodeMetrics metrics, NodeServices.Budgets budgets) {
-        metrics.gauge(NodeMetric.PRODUCE_BUDGET_USED, budgets.clients()::usedBytes);
-        metrics.gauge(NodeMetric.FORWARDED_BUDGET_USED, budgets.nodes()::usedBytes);
+        metrics.gauge(NodeMetric.PRODUCE_BUDGET_USED, budgets.clients().produce()::usedBytes);
+        metrics.gauge(NodeMetric.FORWARDED_BUDGET_USED, budgets.nodes().produce()::usedBytes);
+        metrics.gauge(
+                NodeMetric.REQUEST_BUDGET_USED,
+                () ->
+                        budgets.clients().requests().usedBytes()
+                                + budgets.nodes().requests().usedBytes());
+        metrics.gauge(
+                NodeMetric.FETCH_MEMORY_USED,
+                () -> budgets.sumOfFetchMemory(FetchMemory::usedBytes));
+        metrics.count(
+                NodeMetric.FETCH_MEMORY_WAITS, () -> budgets.sumOfFetchMemory(FetchMemory::waits));
+        metrics.count(
+                NodeMetric.FETCH_MEMORY_REVOCATIONS,
+                () -> budgets.sumOfFetchMemory(FetchMemory::revocations));
     }
 
     static void registerLaneBudgets(NodeMetrics metrics, Collection<MemoryBudget> budgets) {

@@ -4,6 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.grpc.RequestSizeGuard;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.MetricsEndpoint;
@@ -43,7 +44,12 @@ record NodeListeners(BrokerConfig config, EventLoops loops, NodeState state, Nod
     /// For clients; refuses them until the node is ready.
     GrpcServer forClients(NodeServices services) {
         try {
-            return start(Settings.listener(config), services.services(), services);
+            var budget = services.budgets().clients().requests();
+            var guarded =
+                    services.services().stream()
+                            .map(service -> RequestSizeGuard.guard(service, budget))
+                            .toList();
+            return start(Settings.listener(config), guarded, services);
         } catch (IOException e) {
             throw StartErrors.cannotListen("listen.address", config.listenAddress(), e);
         }

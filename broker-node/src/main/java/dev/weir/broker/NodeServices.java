@@ -34,6 +34,8 @@ import dev.weir.broker.grpc.survey.SurveyService;
 import dev.weir.broker.kafka.KafkaContext;
 import dev.weir.broker.kafka.KafkaDoor;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.ListenerMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.limits.OpenStreams;
@@ -66,6 +68,8 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /// The services of one node, and the threads, timers and budget that they share.
 public final class NodeServices implements AutoCloseable {
@@ -119,17 +123,24 @@ public final class NodeServices implements AutoCloseable {
             Authorizer authorizer,
             NodeMetrics metrics) {}
 
-    /// Bytes of requests that the node holds at once. Other nodes' requests have a budget of their
-    /// own: two nodes that forward to one another must not wait for one another.
+    /// The memory budgets of both listeners. Other nodes have budgets of their own, so that two
+    /// nodes that forward to each other cannot deadlock.
     ///
-    /// @param clients of clients; also what is fetched from other nodes and waits for its reader
-    /// @param nodes of other nodes, for their clients
-    public record Budgets(MemoryBudget clients, MemoryBudget nodes) {
+    /// @param clients of the client listener
+    /// @param nodes of the internal listener
+    /// @param consume for large batches that `Consume` streams have read ahead, on the heap
+    public record Budgets(ListenerMemory clients, ListenerMemory nodes, FetchMemory consume) {
 
         static Budgets of(MemoryShares shares) {
-            return new Budgets(
-                    new MemoryBudget(shares.clientBytes()),
-                    new MemoryBudget(shares.forwardedBytes()));
+            return new Budgets(shares.forClients(), shares.forNodes(), shares.forConsumeStreams());
+        }
+
+        long sumOfFetchMemory(ToLongFunction<FetchMemory> value) {
+            return Stream.of(clients.fetch(), nodes.fetch(), consume).mapToLong(value).sum();
+        }
+
+        ListenerMemory of(GrpcServer.Peers peers) {
+            return peers == GrpcServer.Peers.NODES ? nodes : clients;
         }
     }
 
@@ -157,7 +168,7 @@ public final class NodeServices implements AutoCloseable {
                         router::leader,
                         parts.peers(),
                         timers,
-                        budgets.clients());
+                        budgets.clients().fetch());
         var leaders = new NodeLeaders(forwarding);
         var senders = new Senders(router, leaders, parts.metrics());
         var sendersForNodes = new Senders(router, leaders, forNodes);
@@ -168,7 +179,7 @@ public final class NodeServices implements AutoCloseable {
                         new ProduceRequests(senders, encoder, parts.metrics()),
                         news,
                         limits,
-                        budgets.clients(),
+                        budgets.clients().produce(),
                         workers,
                         timers,
                         parts.metrics(),
@@ -179,6 +190,7 @@ public final class NodeServices implements AutoCloseable {
                         news,
                         forwarding,
                         limits,
+                        budgets.clients().fetch(),
                         workers,
                         timers,
                         parts.metrics(),
@@ -221,12 +233,12 @@ public final class NodeServices implements AutoCloseable {
                         new ProduceRequests(sendersForNodes, encoder, forNodes),
                         news,
                         limits.forForwarding(ProduceUpstream.CREDIT_BYTES),
-                        budgets.nodes(),
+                        budgets.nodes().produce(),
                         workers,
                         timers,
                         forNodes,
                         streams);
-        var fetchForNodes = fetch.countedBy(forNodes);
+        var fetchForNodes = fetch.with(budgets.nodes().fetch(), forNodes);
         var groupsForNodes =
                 new GroupService(
                                 groupRoutes,
@@ -251,11 +263,13 @@ public final class NodeServices implements AutoCloseable {
                         List.of(
                                 groupsForNodes,
                                 metadataForNodes,
-                                StreamBindings.bind(new FetchService(fetchForNodes))));
+                                StreamBindings.bind(
+                                        new FetchService(fetch.with(fetch.memory(), forNodes)))));
         var consumes =
                 new ConsumeStreams(
                         inner,
-                        new MemoryBudget(budgets.clients().limitBytes() / CONSUME_SHARE),
+                        new MemoryBudget(budgets.clients().produce().limitBytes() / CONSUME_SHARE),
+                        budgets.consume(),
                         fetch);
         var quorum = new QuorumReplication(parts.metadata(), access, new QuorumQueries(inquiry));
         kafka =
@@ -304,7 +318,7 @@ public final class NodeServices implements AutoCloseable {
         return kafka.door(
                 new KafkaContext(
                         state,
-                        isForNodes ? budgets.nodes() : budgets.clients(),
+                        budgets.of(listener.peers()),
                         workers,
                         admin,
                         metrics,

@@ -53,6 +53,10 @@ final class ClusterNode {
         return id;
     }
 
+    int port() {
+        return port;
+    }
+
     String host() {
         return host;
     }

@@ -18,6 +18,12 @@ public interface LogSlice {
     /// Size of the batches in bytes; may be 0.
     int sizeBytes();
 
+    /// The memory that the slice keeps allocated until it is released, in bytes. It is 0 for
+    /// batches in a mapped file, and may exceed [#sizeBytes] for a copy.
+    default int memoryBytes() {
+        return sizeBytes();
+    }
+
     /// Base offset of the first batch: at or below the offset that was asked for. The offset asked
     /// for if there is no batch.
     long baseOffset();

@@ -3,6 +3,7 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.grpc.produce.TopicNews;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.Forwarding;
@@ -17,6 +18,7 @@ import java.util.concurrent.Executor;
 /// @param news tells readers how many partitions topics have
 /// @param forwarding for what other nodes lead
 /// @param limits what readers are held to
+/// @param memory bounds the records that have been read and not sent
 /// @param workers bounded; decodes structured reads
 /// @param timers for silent streams and waiting reads
 /// @param meters counts
@@ -26,12 +28,23 @@ public record FetchContext(
         TopicNews news,
         Forwarding forwarding,
         ApiLimits limits,
+        FetchMemory memory,
         Executor workers,
         StreamTimers timers,
         RequestMeters meters,
         OpenStreams streams) {
 
-    public FetchContext countedBy(RequestMeters other) {
-        return new FetchContext(router, news, forwarding, limits, workers, timers, other, streams);
+    /// Returns the same context with another memory limit and other meters.
+    public FetchContext with(FetchMemory otherMemory, RequestMeters otherMeters) {
+        return new FetchContext(
+                router,
+                news,
+                forwarding,
+                limits,
+                otherMemory,
+                workers,
+                timers,
+                otherMeters,
+                streams);
     }
 }

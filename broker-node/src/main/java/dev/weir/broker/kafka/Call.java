@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.security.Caller;
 
 import io.netty.channel.EventLoop;
@@ -39,8 +40,15 @@ public interface Call {
     /// There is no way to answer: the connection ends, after the answers that are owed.
     void disconnect(String why);
 
-    /// The request's bytes are not needed any more, before it is answered.
+    /// Returns the memory of the request's bytes to the budget before the response is ready. The
+    /// handler must have dropped every reference to them, including the parsed request.
     void bytesReleased();
+
+    /// The memory limit for records in responses.
+    FetchMemory fetchMemory();
+
+    /// Creates a lease for records that wait for this client. Revoking it closes the connection.
+    FetchMemory.Lease leaseFetchMemory();
 
     /// Runs a part of the work in the order of the requests.
     ///

@@ -130,7 +130,7 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
         arrived.clear();
         frames.end();
         if (next != null) {
-            next.bytesReleased();
+            next.discard();
             next = null;
         }
         answers.drop();
@@ -202,7 +202,7 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
         try {
             next = OpenCall.read(whole, handlers, this);
         } catch (RuntimeException e) {
-            context.budget().release(whole.sizeBytes());
+            whole.memory().releaseAll();
             disconnect("request", "a request that cannot be read: " + e);
         }
     }
@@ -234,6 +234,16 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
                 .addKeyValue("cause", why)
                 .log("Closing a connection of a Kafka client");
         stopNow();
+    }
+
+    @Override
+    public void closeSlowConsumer() {
+        LOG.atWarn()
+                .addKeyValue("client", caller.address())
+                .log(
+                        "Closing the connection of a consumer that does not read its fetch"
+                                + " response: other consumers are waiting for the memory");
+        var _ = at().close();
     }
 
     @Override

@@ -1,40 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.kafka.Api;
 import dev.weir.turns.StreamTimers;
 
 import io.netty.buffer.ByteBuf;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.concurrent.TimeUnit;
-
-/// Cuts a connection's bytes into requests. A request's memory is counted before any of it is
-/// taken: until there is room, the client's bytes wait where they are.
+/// Splits a connection's bytes into requests. It reads the length and the API key, and acquires the
+/// request's memory from the budget for that API before it reads any further.
 ///
 /// **Threading:** the connection's event loop.
 final class FrameReader {
 
-    private static final int LENGTH_BYTES = 4;
-    private static final long MEMORY_RETRY_MS = 20;
+    private static final int PREFIX_BYTES = Integer.BYTES + Short.BYTES;
+
+    /// The largest request other than Produce. Parsing multiplies its size.
+    private static final int OTHER_BYTES_MAX = 8 << 20;
 
     private final KafkaContext context;
     private final OpenCall.Host host;
-    private final Runnable onRoom;
-    private int length;
-    private int lengthBytes;
+    private final Runnable onAdmitted;
+
+    /// The length, followed by the API key.
+    private long prefix;
+
+    private int prefixBytes;
     private @Nullable Frame frame;
+    private MemoryBudget.@Nullable Waiter waiter;
     private boolean isWaiting;
     private boolean isEnded;
 
-    /// @param onRoom run when it can go on that has waited for memory
-    FrameReader(KafkaContext context, OpenCall.Host host, Runnable onRoom) {
+    /// @param onAdmitted run when a request that had to wait for memory can be read
+    FrameReader(KafkaContext context, OpenCall.Host host, Runnable onAdmitted) {
         this.context = context;
         this.host = host;
-        this.onRoom = onRoom;
+        this.onAdmitted = onAdmitted;
     }
 
-    /// Whether it takes nothing now, for want of memory.
+    /// Whether the next request is waiting for memory.
     boolean isWaiting() {
         return isWaiting;
     }
@@ -44,22 +50,21 @@ final class FrameReader {
         return frame;
     }
 
-    /// Takes bytes: of a length or of a request, not of both.
+    /// Consumes at least one byte, and none beyond the current request.
     ///
-    /// @return the request, if this was its end; its memory is the caller's to give back
+    /// @return the request, if it is complete now; the caller must release its memory
     @Nullable Frame take(ByteBuf bytes) {
         var current = frame;
         if (current == null) {
-            while (lengthBytes < LENGTH_BYTES && bytes.isReadable()) {
-                length = length << 8 | bytes.readUnsignedByte();
-                lengthBytes++;
-            }
-            if (lengthBytes == LENGTH_BYTES) {
-                begin();
-            }
+            takePrefix(bytes);
             return null;
         }
-        current.take(bytes);
+        try {
+            current.take(bytes);
+        } catch (IllegalArgumentException e) {
+            host.disconnect("request", "a request that cannot be read: " + e);
+            return null;
+        }
         if (!current.isWhole()) {
             return null;
         }
@@ -67,61 +72,68 @@ final class FrameReader {
         return current;
     }
 
-    private void begin() {
-        if (length < OpenCall.HEADER_BYTES_MIN || length > context.frameBytesMax()) {
+    private void takePrefix(ByteBuf bytes) {
+        // The length is checked by itself: a client with a bad one may send nothing more.
+        int end = prefixBytes < Integer.BYTES ? Integer.BYTES : PREFIX_BYTES;
+        while (prefixBytes < end && bytes.isReadable()) {
+            prefix = prefix << 8 | bytes.readUnsignedByte();
+            prefixBytes++;
+        }
+        if (prefixBytes == PREFIX_BYTES) {
+            begin((short) prefix, (int) (prefix >>> Short.SIZE));
+            prefix = 0;
+            prefixBytes = 0;
+        } else if (prefixBytes == Integer.BYTES) {
+            var _ = checkLength((int) prefix, OversizedProduce.REQUEST_BYTES_MAX);
+        }
+    }
+
+    private boolean checkLength(int sizeBytes, int bytesMax) {
+        boolean isValid = sizeBytes >= OpenCall.HEADER_BYTES_MIN && sizeBytes <= bytesMax;
+        if (!isValid) {
             host.disconnect(
                     "request",
-                    "a request of "
-                            + length
-                            + " bytes, where "
-                            + OpenCall.HEADER_BYTES_MIN
-                            + " to "
-                            + context.frameBytesMax()
-                            + " are taken");
+                    "a request has %d bytes, but must have %d to %d"
+                            .formatted(sizeBytes, OpenCall.HEADER_BYTES_MIN, bytesMax));
+        }
+        return isValid;
+    }
+
+    private void begin(short apiKey, int sizeBytes) {
+        if (apiKey != Api.PRODUCE.key() && !checkLength(sizeBytes, OTHER_BYTES_MAX)) {
+            return;
+        }
+        int capacityBytes = Math.min(sizeBytes, context.frameBytesMax());
+        var budget = context.budget(apiKey);
+        var memory = new RequestMemory(budget, capacityBytes);
+        if (budget.tryAcquire(capacityBytes)) {
+            frame = new Frame(apiKey, sizeBytes, capacityBytes, memory, StreamTimers.nowMs());
             return;
         }
         isWaiting = true;
-        switch (context.budget().acquire(length, () -> host.later(this::admittedLate))) {
-            case ADMITTED -> admitted();
-            case WAITS -> context.metrics().budgetWait();
-            case REFUSED -> {
-                // Nobody is refused for want of memory.
-                var _ =
-                        host.at()
-                                .executor()
-                                .schedule(this::beginAgain, MEMORY_RETRY_MS, TimeUnit.MILLISECONDS);
-            }
-        }
+        context.metrics().budgetWait();
+        Runnable admitted = () -> admitLate(apiKey, sizeBytes, capacityBytes, memory);
+        waiter = budget.await(capacityBytes, () -> host.later(admitted));
     }
 
-    private void beginAgain() {
-        if (!isEnded) {
-            begin();
-            onRoom.run();
-        }
-    }
-
-    private void admittedLate() {
+    private void admitLate(short apiKey, int sizeBytes, int capacityBytes, RequestMemory memory) {
         if (isEnded) {
-            context.budget().release(length);
-        } else {
-            admitted();
-            onRoom.run();
+            memory.releaseAll();
+            return;
         }
-    }
-
-    private void admitted() {
         isWaiting = false;
-        frame = new Frame(length, StreamTimers.nowMs());
-        length = 0;
-        lengthBytes = 0;
+        frame = new Frame(apiKey, sizeBytes, capacityBytes, memory, StreamTimers.nowMs());
+        onAdmitted.run();
     }
 
     /// The connection is gone.
     void end() {
         isEnded = true;
+        if (waiter != null) {
+            waiter.cancel();
+        }
         if (frame != null) {
-            context.budget().release(frame.sizeBytes());
+            frame.memory().releaseAll();
             frame = null;
         }
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.ParsedSize;
 import dev.weir.broker.security.Caller;
 import dev.weir.kafka.Api;
 import dev.weir.kafka.Frames;
@@ -10,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -19,6 +22,7 @@ import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -61,6 +65,9 @@ final class OpenCall implements Call {
         ///
         /// @param cause as the metric has it
         void disconnect(String cause, String why);
+
+        /// Closes the connection at once and drops unsent responses. Thread-safe.
+        void closeSlowConsumer();
     }
 
     /// @param parts bytes to send; none if there is nothing to say
@@ -73,11 +80,16 @@ final class OpenCall implements Call {
     private final Host host;
     private final Handlers.Served<?> served;
     private final RequestHeaderData header;
-    private final RequestBytes body;
-    private long heldBytes;
+    private final RequestMemory memory;
+    private final @Nullable OversizedProduce oversized;
+
+    /// `null` once the request has been parsed, so that its bytes can be collected before the
+    /// response.
+    private @Nullable RequestBytes body;
+
     private final @Nullable ApiMessage refusal;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
-    private final AtomicBoolean isReleased = new AtomicBoolean();
+
     private final List<Runnable> onDisconnected = new ArrayList<>(1);
     private final List<Runnable> onStopping = new ArrayList<>(1);
     private boolean isStopping;
@@ -88,13 +100,14 @@ final class OpenCall implements Call {
             Handlers.Served<?> served,
             RequestHeaderData header,
             RequestBytes body,
-            long sizeBytes,
+            Frame frame,
             @Nullable ApiMessage refusal) {
         this.host = host;
         this.served = served;
         this.header = header;
         this.body = body;
-        this.heldBytes = sizeBytes;
+        this.memory = frame.memory();
+        this.oversized = frame.oversized();
         this.refusal = refusal;
     }
 
@@ -112,6 +125,7 @@ final class OpenCall implements Call {
                                         new IllegalArgumentException(
                                                 "key " + key + " is not served"));
         var api = served.api();
+        var accessor = new RequestBytes(bytes, ParsedSize.partsMax(host.context().budget(key)));
         if (!api.takes(version)) {
             if (api != Api.API_VERSIONS) {
                 throw new IllegalArgumentException(api + " in version " + version);
@@ -127,13 +141,12 @@ final class OpenCall implements Call {
                     host,
                     served,
                     header,
-                    new RequestBytes(bytes),
-                    frame.sizeBytes(),
+                    accessor,
+                    frame,
                     new ApiVersions(handlers).answer(Errors.UNSUPPORTED_VERSION));
         }
-        var accessor = new RequestBytes(bytes);
         var header = new RequestHeaderData(accessor, api.requestHeaderVersion(version));
-        return new OpenCall(host, served, header, accessor, frame.sizeBytes(), null);
+        return new OpenCall(host, served, header, accessor, frame, null);
     }
 
     boolean isPipelined() {
@@ -155,19 +168,17 @@ final class OpenCall implements Call {
             answer(refusal);
             return;
         }
+        var bytes = Objects.requireNonNull(body);
+        body = null;
         Runnable work;
         try {
-            work = served.read(body, this);
+            work = served.read(bytes, this);
         } catch (RuntimeException e) {
             // Anybody can send it: no matter for the node's log.
             disconnect("a request that cannot be read: " + e);
             return;
         }
-        long objectBytes = body.objectBytes();
-        if (objectBytes > 0) {
-            host.context().budget().charge(objectBytes);
-            heldBytes += objectBytes;
-        }
+        memory.addObjects(bytes.objectBytes());
         try {
             work.run();
         } catch (RuntimeException | Error e) {
@@ -203,7 +214,10 @@ final class OpenCall implements Call {
             afterwards.run();
             return;
         }
-        bytesReleased();
+        memory.releaseAll();
+        if (oversized != null && response instanceof ProduceResponseData produce) {
+            oversized.explain(produce);
+        }
         later(
                 () -> {
                     if (host.isEnded()) {
@@ -235,7 +249,7 @@ final class OpenCall implements Call {
     @Override
     public void end() {
         if (isAnswered.compareAndSet(false, true)) {
-            bytesReleased();
+            memory.releaseAll();
             later(
                     () -> {
                         if (!host.isEnded()) {
@@ -258,9 +272,22 @@ final class OpenCall implements Call {
 
     @Override
     public void bytesReleased() {
-        if (isReleased.compareAndSet(false, true)) {
-            host.context().budget().release(heldBytes);
-        }
+        memory.releaseFrame();
+    }
+
+    @Override
+    public FetchMemory fetchMemory() {
+        return host.context().memory().fetch();
+    }
+
+    @Override
+    public FetchMemory.Lease leaseFetchMemory() {
+        return fetchMemory().lease(host::closeSlowConsumer);
+    }
+
+    /// Releases the memory of a request that will never be started.
+    void discard() {
+        memory.releaseAll();
     }
 
     @Override
@@ -279,9 +306,17 @@ final class OpenCall implements Call {
 
     @Override
     public void blocking(Runnable work) {
+        var queued = memory.copy();
         try {
-            host.context().admin().execute(() -> guarded(work));
+            host.context()
+                    .admin()
+                    .execute(
+                            () -> {
+                                guarded(work);
+                                queued.releaseAll();
+                            });
         } catch (RejectedExecutionException full) {
+            queued.releaseAll();
             disconnect("too many requests wait");
         }
     }
@@ -347,7 +382,7 @@ final class OpenCall implements Call {
     /// The connection is gone. On the event loop.
     void disconnected() {
         if (!isPipelined()) {
-            bytesReleased();
+            memory.releaseAll();
         }
         List.copyOf(onDisconnected).forEach(Runnable::run);
         onDisconnected.clear();

@@ -1,40 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.limits.ParsedSize;
+
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 import java.nio.ByteBuffer;
 
-/// A request's bytes, with a bound on what may be made of them: two bytes can be a partition of a
-/// hundred.
+/// Reads a request and limits the number of its parts (numbers, strings and lists), because two
+/// bytes on the wire can become objects of several hundred.
 ///
-/// **Threading:** one thread.
+/// **Threading:** not thread-safe.
 final class RequestBytes extends ByteBufferAccessor {
 
-    /// Most numbers, texts and lists in one request: enough for a hundred thousand partitions.
-    static final int PARTS_MAX = 1 << 20;
+    /// The estimated heap for a request in flight, apart from its parts.
+    private static final int REQUEST_BYTES = 512;
 
-    /// What a part takes as an object, about.
-    private static final int PART_BYTES = 48;
-
-    /// Up to so many are not worth counting.
-    private static final int FEW_PARTS = 1 << 10;
-
+    private final int partsMax;
     private int parts;
 
-    RequestBytes(ByteBuffer bytes) {
+    RequestBytes(ByteBuffer bytes, int partsMax) {
         super(bytes);
+        this.partsMax = partsMax;
     }
 
-    /// What was read takes in memory beside the bytes themselves, about; 0 for most requests.
+    /// Estimates the heap that the request read so far takes in addition to its bytes.
     long objectBytes() {
-        return parts <= FEW_PARTS ? 0 : (long) parts * PART_BYTES;
+        return REQUEST_BYTES + (long) parts * ParsedSize.PART_BYTES;
     }
 
     private void count() {
-        if (++parts > PARTS_MAX) {
+        if (++parts > partsMax) {
             throw new IllegalArgumentException(
-                    "a request of more than " + PARTS_MAX + " parts; send several");
+                    "a request of more than " + partsMax + " parts; send several");
         }
     }
 
@@ -59,6 +57,6 @@ final class RequestBytes extends ByteBufferAccessor {
     /// Lists are made as long as they say they are if no more bytes than this are left.
     @Override
     public int remaining() {
-        return Math.min(super.remaining(), PARTS_MAX - parts);
+        return Math.min(super.remaining(), ParsedSize.PARTS_MAX_HIGHEST - parts);
     }
 }

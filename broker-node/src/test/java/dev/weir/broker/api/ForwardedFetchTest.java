@@ -14,7 +14,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.FetchSubscription;
 import dev.weir.broker.fetch.ForwardedFetches;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.routing.Forwarding;
 import dev.weir.broker.routing.ReadBounds;
@@ -62,7 +62,7 @@ class ForwardedFetchTest {
     private final Leader two = new Leader();
     private final Map<Integer, Channel> peers = new HashMap<>();
     private final StreamTimers timers = new StreamTimers();
-    private final MemoryBudget budget = new MemoryBudget(1_000);
+    private final FetchMemory budget = new FetchMemory(1 << 20);
     private final Reader reader = new Reader();
     private volatile Leadership leadership = new Leadership.Led(1, 0);
     private ForwardedFetches fetches;

@@ -23,7 +23,7 @@ import dev.weir.broker.grpc.group.GroupService;
 import dev.weir.broker.grpc.group.NodeGroups;
 import dev.weir.broker.grpc.produce.TopicNews;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.metrics.RequestMeters;
@@ -166,13 +166,14 @@ class ForwardedJoinTest {
                         },
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
                         timers,
-                        new MemoryBudget(1_000));
+                        new FetchMemory(1 << 20));
         var context =
                 new FetchContext(
                         new PartitionRouter(SELF, source::image, partitions, access),
                         new TopicNews(source::image, Runnable::run),
                         forwarding,
                         new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
+                        forwarding.fetchMemory(),
                         Runnable::run,
                         timers,
                         RequestMeters.NONE,

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.NoPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ForwardHeaders;
 import dev.weir.broker.net.TopicRefs;
@@ -124,7 +124,7 @@ class ForwardedProduceTest {
                         _ -> leadership,
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
                         timers,
-                        new MemoryBudget(1_000));
+                        new FetchMemory(1 << 20));
         var access = new Access(Authorizer.ALLOW_ALL);
         var router =
                 new PartitionRouter(SELF, () -> ClusterImage.EMPTY, new NoPartitions(), access);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.BatchListener;
 import dev.weir.broker.produce.NodeLeaders;
@@ -80,7 +80,7 @@ class LocalAndForwardedTest {
                     router::leader,
                     _ -> Optional.of(other.channel()),
                     timers,
-                    new MemoryBudget(1_000));
+                    new FetchMemory(1 << 20));
     private final Sender sender =
             new Senders(router, new NodeLeaders(forwarding), RequestMeters.NONE)
                     .of(TestCallers.client("anna", Caller.NO_DEADLINE));

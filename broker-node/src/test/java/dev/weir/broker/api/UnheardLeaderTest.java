@@ -22,7 +22,7 @@ import dev.weir.broker.grpc.admin.ExplainContext;
 import dev.weir.broker.grpc.admin.ExplainService;
 import dev.weir.broker.grpc.admin.MetadataContext;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.metadata.AssignedOffset;
@@ -150,7 +150,7 @@ class UnheardLeaderTest {
                         RequestMeters.NONE);
         var forwarding =
                 new Forwarding(
-                        SELF, router::leader, PeerChannels.NONE, timers, new MemoryBudget(1_000));
+                        SELF, router::leader, PeerChannels.NONE, timers, new FetchMemory(1 << 20));
         return new ExplainContext(
                 SELF,
                 metadata,

@@ -279,7 +279,7 @@ class KafkaConnectionTest {
         assertThatThrownBy(
                         () ->
                                 new MetadataRequestData()
-                                        .read(new RequestBytes(bytes.flip()), version))
+                                        .read(new RequestBytes(bytes.flip(), 1 << 20), version))
                 .hasMessageContaining("send several");
     }
 

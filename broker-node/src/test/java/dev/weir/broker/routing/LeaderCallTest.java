@@ -7,7 +7,7 @@ import dev.weir.broker.NoPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
@@ -79,7 +79,7 @@ class LeaderCallTest {
                         _ -> leadership,
                         _ -> Optional.of(channel),
                         timers,
-                        new MemoryBudget(1_000));
+                        new FetchMemory(1 << 20));
         var subject =
                 new LeaderCall.Subject(
                         Principal.ANONYMOUS,

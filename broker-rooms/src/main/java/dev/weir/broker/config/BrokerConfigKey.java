@@ -412,10 +412,10 @@ public record BrokerConfigKey<T>(
                     ConfigType.integer(1, 50),
                     "%",
                     "30",
-                    "Share of the heap that bytes in flight may take, those that wait for room"
-                            + " included: a third for requests of clients, a third for those that"
-                            + " other nodes forward, a third for batches from leaders. Beyond it"
-                            + " streams are not read.");
+                    "Share of the heap for batches in flight: a third each for produce requests of"
+                        + " clients, produce requests that other nodes forward, and batches from"
+                        + " leaders. The limits for other requests and for fetch responses are"
+                        + " derived from it; see [memory](memory.md).");
     public static final BrokerConfigKey<Long> PRODUCE_CREDIT_BYTES =
             optional(
                     "produce.credit.bytes",

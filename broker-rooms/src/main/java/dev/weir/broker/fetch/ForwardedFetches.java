@@ -134,7 +134,7 @@ public final class ForwardedFetches implements FetchUpstream.Events<FetchSubscri
         }
         for (var upstream : List.copyOf(upstreams.values())) {
             var held = upstream.held();
-            if (held != null && (!(held instanceof Push.Batches) || host.pushableBytes() > 0)) {
+            if (held != null && (!needsCredit(upstream, held) || host.pushableBytes() > 0)) {
                 deliver(upstream, held);
                 upstream.next();
             }
@@ -145,14 +145,40 @@ public final class ForwardedFetches implements FetchUpstream.Events<FetchSubscri
         }
     }
 
+    private static boolean needsCredit(FetchUpstream<FetchSubscription> upstream, Push push) {
+        return push instanceof Push.Batches && upstream.reader(push) != null;
+    }
+
     @Override
     public void pushed(FetchUpstream<FetchSubscription> upstream, Push push) {
         host.turn(
                 () -> {
-                    if (!isClosed) {
-                        upstream.hold(push);
+                    if (!isClosed && !upstream.hold(push)) {
+                        discard(upstream);
                     }
                 });
+    }
+
+    @Override
+    public void memoryAvailable() {
+        host.turn(() -> {});
+    }
+
+    @Override
+    public void revoked(FetchUpstream<FetchSubscription> upstream) {
+        host.turn(() -> discard(upstream));
+    }
+
+    /// Drops the held batches and subscribes again at the same offset, so the leader sends them
+    /// again.
+    private void discard(FetchUpstream<FetchSubscription> upstream) {
+        if (upstream.held() instanceof Push.Batches batches) {
+            var subscription = upstream.reader(batches);
+            if (subscription != null) {
+                ask(subscription, upstream.nodeId());
+            }
+            upstream.next();
+        }
     }
 
     @Override

@@ -6,28 +6,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
 
-/// Bytes of requests that the node holds at once, over all connections. What does not fit waits, in
-/// the order it came, and its stream is not read further; when as many bytes wait as fit, the rest
-/// is refused. What waits is in memory too: at most twice the limit is there at a time, but for a
-/// single request that is larger than the limit.
+/// Counts the bytes that a node holds for one purpose, over all connections. A request that does
+/// not fit waits in FIFO order, and its connection or stream is not read in the meantime.
 ///
-/// **Threading:** any thread. A waiter runs outside the lock, on the thread that made room for it
-/// or on one that is letting others in.
+/// A request larger than three quarters of the limit is admitted as soon as that much is free, so
+/// small, long-lived allocations cannot block it. Only such a request takes the count above the
+/// limit, apart from [#charge].
+///
+/// **Threading:** thread-safe. A continuation runs outside the lock, on the thread that freed the
+/// memory or on one that is already running continuations.
 public final class MemoryBudget {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryBudget.class);
 
     private final long limitBytes;
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final LinkedHashSet<Waiter> waiting = new LinkedHashSet<>();
     private long usedBytes;
+
+    /// The size of the waiting requests that are already in memory.
     private long waitingBytes;
+
     private final ArrayDeque<Runnable> admitted = new ArrayDeque<>();
     private boolean running;
 
-    /// What became of a request for room.
+    /// The result of [#acquire].
     public enum Admission {
-        /// The bytes are counted; release them when the request is answered.
+        /// The bytes are counted; the caller must release them.
         ADMITTED,
         /// The continuation will run once the bytes are counted.
         WAITS,
@@ -35,9 +41,33 @@ public final class MemoryBudget {
         REFUSED
     }
 
-    private record Waiting(long bytes, Runnable continuation) {}
+    /// A queued request for memory.
+    public final class Waiter {
 
-    /// @param limitBytes how many bytes may be held at once; a single larger request fits alone
+        private final long bytes;
+        private final long residentBytes;
+        private final Runnable continuation;
+
+        private Waiter(long bytes, long residentBytes, Runnable continuation) {
+            this.bytes = bytes;
+            this.residentBytes = residentBytes;
+            this.continuation = continuation;
+        }
+
+        /// Leaves the queue. Has no effect after admission: the continuation then still runs and
+        /// must release the bytes.
+        public void cancel() {
+            synchronized (waiting) {
+                if (!waiting.remove(this)) {
+                    return;
+                }
+                waitingBytes -= residentBytes;
+            }
+            release(0);
+        }
+    }
+
+    /// @param limitBytes the number of bytes that may be held at once; above 0
     public MemoryBudget(long limitBytes) {
         if (limitBytes <= 0) {
             throw new IllegalArgumentException("limit " + limitBytes + " <= 0");
@@ -45,27 +75,38 @@ public final class MemoryBudget {
         this.limitBytes = limitBytes;
     }
 
-    /// Counts the bytes now, or later, or not at all.
+    /// Admits, queues or refuses a request that is already in memory. It is refused when the queue
+    /// would hold more than the limit, so at most twice the limit is in memory.
     ///
-    /// @param bytes size of the request, in bytes
-    /// @param continuation run once, later, only after [Admission#WAITS]
+    /// @param continuation run once, later, and only after [Admission#WAITS]
     public Admission acquire(long bytes, Runnable continuation) {
         synchronized (waiting) {
             if (waiting.isEmpty() && fits(bytes)) {
                 usedBytes += bytes;
                 return Admission.ADMITTED;
             }
-            // A single one that is larger than all of it waits until it fits alone.
-            if (!waiting.isEmpty() && waitingBytes + bytes > limitBytes) {
+            if (waitingBytes > 0 && waitingBytes + bytes > limitBytes) {
                 return Admission.REFUSED;
             }
             waitingBytes += bytes;
-            waiting.add(new Waiting(bytes, continuation));
+            waiting.add(new Waiter(bytes, bytes, continuation));
             return Admission.WAITS;
         }
     }
 
-    /// Counts the bytes if they fit now.
+    /// Queues a request for memory that has not been allocated yet. It is never refused.
+    ///
+    /// @param continuation run once the bytes are counted, possibly before this method returns
+    public Waiter await(long bytes, Runnable continuation) {
+        var waiter = new Waiter(bytes, 0, continuation);
+        synchronized (waiting) {
+            waiting.add(waiter);
+        }
+        release(0);
+        return waiter;
+    }
+
+    /// Counts the bytes if they fit now and no request is waiting.
     public boolean tryAcquire(long bytes) {
         synchronized (waiting) {
             boolean admitted = waiting.isEmpty() && fits(bytes);
@@ -76,34 +117,32 @@ public final class MemoryBudget {
         }
     }
 
-    /// Counts bytes that are here already, whether or not they fit: others wait for them.
+    /// Counts bytes that are already in memory, even above the limit.
     public void charge(long bytes) {
         synchronized (waiting) {
             usedBytes += bytes;
         }
     }
 
-    /// Gives bytes back for a thread that must not do others' work.
+    /// Releases bytes without running continuations.
     ///
-    /// @return whether there is room now for who waits: another thread is to call [#release] then,
-    ///   with 0
+    /// @return whether a waiting request fits now; another thread must then call `release(0)`
     public boolean discharge(long bytes) {
         synchronized (waiting) {
             subtract(bytes);
-            var next = waiting.peek();
-            return next != null && fits(next.bytes);
+            return firstWaiterFits();
         }
     }
 
-    /// Gives bytes back and lets those in that waited for them.
+    /// Releases bytes and admits waiting requests in FIFO order while they fit.
+    ///
+    /// @throws IllegalStateException if more bytes are released than are held
     public void release(long bytes) {
         synchronized (waiting) {
             subtract(bytes);
-            for (var next = waiting.peek();
-                    next != null && fits(next.bytes);
-                    next = waiting.peek()) {
-                waiting.remove();
-                waitingBytes -= next.bytes;
+            while (firstWaiterFits()) {
+                var next = waiting.removeFirst();
+                waitingBytes -= next.residentBytes;
                 usedBytes += next.bytes;
                 admitted.add(next.continuation);
             }
@@ -122,14 +161,14 @@ public final class MemoryBudget {
         }
     }
 
-    /// What was let in may give its bytes back at once, and so let in the next: one after the
-    /// other, never one inside the other.
+    /// A continuation may release its bytes at once and so admit the next one. The loop keeps that
+    /// from recursing.
     private void runAdmitted() {
         for (var next = nextAdmitted(); next != null; next = nextAdmitted()) {
             try {
                 next.run();
             } catch (RuntimeException | Error e) {
-                // The others that were let in have nothing to do with it.
+                // The other admitted requests must still run.
                 LOG.error("A request that had waited for memory failed", e);
             }
         }
@@ -143,19 +182,30 @@ public final class MemoryBudget {
         }
     }
 
-    /// Bytes held now.
+    /// Whether any request is waiting.
+    public boolean hasWaiters() {
+        synchronized (waiting) {
+            return !waiting.isEmpty();
+        }
+    }
+
+    /// The number of bytes counted now, without those of waiting requests.
     public long usedBytes() {
         synchronized (waiting) {
             return usedBytes;
         }
     }
 
-    /// Most bytes held at once.
+    /// The limit, in bytes.
     public long limitBytes() {
         return limitBytes;
     }
 
+    private boolean firstWaiterFits() {
+        return !waiting.isEmpty() && fits(waiting.getFirst().bytes);
+    }
+
     private boolean fits(long bytes) {
-        return usedBytes == 0 || usedBytes + bytes <= limitBytes;
+        return usedBytes + Math.min(bytes, limitBytes - limitBytes / 4) <= limitBytes;
     }
 }

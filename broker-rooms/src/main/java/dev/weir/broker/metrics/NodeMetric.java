@@ -31,6 +31,23 @@ public enum NodeMetric {
             "weir_produce_forwarded_budget_used_bytes",
             "gauge",
             "Bytes of requests of other nodes, for their clients, that are held now."),
+    REQUEST_BUDGET_USED(
+            "weir_request_budget_used_bytes",
+            "gauge",
+            "Bytes held for requests other than produce requests, of clients and other nodes."),
+    FETCH_MEMORY_USED(
+            "weir_fetch_memory_used_bytes",
+            "gauge",
+            "Bytes of records that have been read for consumers and not sent yet."),
+    FETCH_MEMORY_WAITS(
+            "weir_fetch_memory_waits_total",
+            "counter",
+            "Reads that waited for memory because other consumers held all of it."),
+    FETCH_MEMORY_REVOCATIONS(
+            "weir_fetch_memory_revocations_total",
+            "counter",
+            "Times that memory was taken from a consumer that did not read, because other consumers"
+                    + " were waiting for it."),
     FETCH_RESPONSES(
             "weir_fetch_responses_total",
             "counter",

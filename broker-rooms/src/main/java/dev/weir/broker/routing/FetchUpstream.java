@@ -7,7 +7,7 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.Unsubscribe;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.net.ForwardHeaders;
 import dev.weir.broker.net.TopicRefs;
@@ -55,6 +55,12 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
         void pushed(FetchUpstream<R> upstream, Push push);
 
         void ended(FetchUpstream<R> upstream, Throwable cause);
+
+        /// Memory has been reserved: the leader can be given credit again.
+        void memoryAvailable();
+
+        /// Other readers need the memory of the held message.
+        void revoked(FetchUpstream<R> upstream);
     }
 
     /// What a reader wants.
@@ -82,19 +88,19 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
 
     private final int nodeId;
     private final Events<R> events;
-    private final MemoryBudget budget;
+    private final FetchMemory.Lease memory;
     private final Map<Integer, R> readers = new HashMap<>();
     private @Nullable ClientCallStreamObserver<FetchRequest> call;
     private @Nullable Push held;
-    private long heldBytes;
+
     private long grantedBytes;
     private int lastId;
     private boolean isEnded;
 
-    private FetchUpstream(int nodeId, Events<R> events, MemoryBudget budget) {
+    private FetchUpstream(int nodeId, Events<R> events, FetchMemory fetchMemory) {
         this.nodeId = nodeId;
         this.events = events;
-        this.budget = budget;
+        this.memory = fetchMemory.lease(() -> events.revoked(this));
     }
 
     /// Opens a stream.
@@ -108,7 +114,7 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
                 .map(
                         channel -> {
                             var upstream =
-                                    new FetchUpstream<R>(nodeId, events, forwarding.budget());
+                                    new FetchUpstream<R>(nodeId, events, forwarding.fetchMemory());
                             upstream.start(channel, principal);
                             return upstream;
                         });
@@ -163,7 +169,7 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
     /// Lets the leader push, no more than the reader lets this node.
     public void grant(long readerCreditBytes) {
         long wanted = Math.min(WINDOW_BYTES, readerCreditBytes);
-        if (readers.isEmpty() || grantedBytes > wanted / 2) {
+        if (readers.isEmpty() || grantedBytes > wanted / 2 || memory.isWaiting()) {
             return;
         }
         long more = wanted - grantedBytes;
@@ -172,17 +178,23 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
     }
 
     /// Keeps the message that came until it can be passed on.
-    public void hold(Push push) {
+    ///
+    /// @return `false` if there is no memory for it. The caller must then discard it, and the
+    ///   leader gets no more credit until there is
+    public boolean hold(Push push) {
         held = push;
-        heldBytes = push instanceof Push.Batches(_, var batches, _) ? batches.remaining() : 0;
-        grantedBytes -= heldBytes;
-        budget.charge(heldBytes);
+        int bytes = push instanceof Push.Batches(_, var batches, _) ? batches.remaining() : 0;
+        grantedBytes -= bytes;
+        if (reader(push) == null || memory.tryAdd(bytes)) {
+            return true;
+        }
+        memory.await(bytes, events::memoryAvailable);
+        return false;
     }
 
     private void release() {
         held = null;
-        budget.release(heldBytes);
-        heldBytes = 0;
+        memory.release();
     }
 
     /// The message that is kept; `null` if there is none.
@@ -214,14 +226,16 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
     /// The stream is over: the readers that it served.
     public List<R> takeAll() {
         isEnded = true;
-        release();
+        held = null;
+        memory.close();
         var left = List.copyOf(readers.values());
         readers.clear();
         return left;
     }
 
     public void close() {
-        release();
+        held = null;
+        memory.close();
         var stream = call;
         if (!isEnded && stream != null) {
             isEnded = true;

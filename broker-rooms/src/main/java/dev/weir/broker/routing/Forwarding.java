@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.routing;
 
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.log.PartitionId;
@@ -15,13 +15,13 @@ import java.util.function.Function;
 /// @param leaders who leads a partition, by the node's newest image
 /// @param peers connections to other nodes
 /// @param timers looks at the image again while something waits for a leader
-/// @param budget counts what is fetched from other nodes and waits for its reader
+/// @param fetchMemory bounds the records that were fetched from other nodes and not passed on yet
 public record Forwarding(
         int nodeId,
         Function<PartitionId, Leadership> leaders,
         PeerChannels peers,
         StreamTimers timers,
-        MemoryBudget budget) {
+        FetchMemory fetchMemory) {
 
     public Leadership leader(PartitionId partition) {
         return leaders.apply(partition);

@@ -50,6 +50,36 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void admitsAnOversizedRequestBesideSmallLongLivedOnes() {
+        acquire(26, "long poll");
+        assertThat(acquire(1_000, "large")).isEqualTo(Admission.WAITS);
+
+        budget.release(1);
+
+        assertThat(ran).containsExactly("large");
+    }
+
+    @Test
+    void cancellingTheFirstWaiterAdmitsTheNext() {
+        acquire(60, "a");
+        var first = budget.await(60, () -> ran.add("b"));
+        budget.await(10, () -> ran.add("c"));
+
+        first.cancel();
+
+        assertThat(ran).containsExactly("c");
+        assertThat(budget.usedBytes()).isEqualTo(70);
+    }
+
+    @Test
+    void waitersWithoutMemoryDoNotCauseRefusals() {
+        acquire(100, "a");
+        budget.await(100, () -> {});
+
+        assertThat(acquire(100, "b")).isEqualTo(Admission.WAITS);
+    }
+
+    @Test
     void oneThatFailsWhenItIsLetInKeepsNobodyOut() {
         acquire(100, "a");
         budget.acquire(

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.security.Principal;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
@@ -54,7 +54,7 @@ class NodeInquiryTest {
         var channel = InProcessChannelBuilder.forName(name).build();
         try {
             var forwarding =
-                    new Forwarding(1, null, _ -> Optional.of(channel), null, new MemoryBudget(1));
+                    new Forwarding(1, null, _ -> Optional.of(channel), null, new FetchMemory(1));
             var answers =
                     new NodeInquiry(forwarding, NodeInquiryTest::image, clock)
                             .ask(Principal.ANONYMOUS)

@@ -63,17 +63,21 @@ public final class OneCopyMarshaller<M extends MessageLite> implements Marshalle
             if (stream.readNBytes(bytes, 0, size) != size) {
                 throw invalid("the message ended early", null);
             }
-            // Nobody else holds the array, so fields may be slices of it.
-            var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-            input.enableAliasing(true);
-            var message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
-            input.checkLastTagWas(0);
-            return message;
+            return parse(bytes);
         } catch (InvalidProtocolBufferException e) {
             throw invalid("Invalid protobuf byte sequence", e);
         } catch (IOException e) {
             throw invalid("the message could not be read", e);
         }
+    }
+
+    /// Parses a message whose `bytes` fields are slices of the array, which the caller gives up.
+    public M parse(byte[] bytes) throws InvalidProtocolBufferException {
+        var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+        input.enableAliasing(true);
+        var message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
+        input.checkLastTagWas(0);
+        return message;
     }
 
     private static RuntimeException invalid(String message, @Nullable Throwable cause) {

@@ -10,20 +10,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class BufferSlice implements LogSlice {
 
     private final ByteBuffer bytes;
+    private final int memoryBytes;
     private final long baseOffset;
     private final long nextOffset;
     private final Runnable onReleased;
     private final AtomicInteger references = new AtomicInteger(1);
 
-    BufferSlice(ByteBuffer bytes, long baseOffset, long nextOffset, Runnable onReleased) {
+    BufferSlice(
+            ByteBuffer bytes,
+            int memoryBytes,
+            long baseOffset,
+            long nextOffset,
+            Runnable onReleased) {
         this.bytes = bytes;
+        this.memoryBytes = memoryBytes;
         this.baseOffset = baseOffset;
         this.nextOffset = nextOffset;
         this.onReleased = onReleased;
     }
 
     static LogSlice empty(long offset) {
-        return new BufferSlice(ByteBuffer.allocate(0).asReadOnlyBuffer(), offset, offset, () -> {});
+        return new BufferSlice(
+                ByteBuffer.allocate(0).asReadOnlyBuffer(), 0, offset, offset, () -> {});
     }
 
     @Override
@@ -37,6 +45,11 @@ final class BufferSlice implements LogSlice {
     @Override
     public int sizeBytes() {
         return bytes.limit();
+    }
+
+    @Override
+    public int memoryBytes() {
+        return memoryBytes;
     }
 
     @Override

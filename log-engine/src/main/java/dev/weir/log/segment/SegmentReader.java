@@ -95,6 +95,7 @@ public final class SegmentReader {
             return Optional.of(
                     new BufferSlice(
                             region.slice(extent.position(), extent.bytes()),
+                            0,
                             extent.baseOffset(),
                             extent.nextOffset(),
                             region::release));
@@ -144,6 +145,7 @@ public final class SegmentReader {
             keep = true;
             return new BufferSlice(
                     buffer.slice().asReadOnlyBuffer(),
+                    buffer.capacity(),
                     sound.baseOffset(),
                     sound.nextOffset(),
                     () -> context.buffers().give(buffer));
@@ -202,6 +204,7 @@ public final class SegmentReader {
             if (lent != null && lent.tryRetain()) {
                 return new BufferSlice(
                         lent.slice(sound.position(), sound.bytes()),
+                        0,
                         sound.baseOffset(),
                         sound.nextOffset(),
                         lent::release);
@@ -210,6 +213,7 @@ public final class SegmentReader {
             return new BufferSlice(
                     buffer.slice(sound.position() - part.from().position(), sound.bytes())
                             .asReadOnlyBuffer(),
+                    buffer.capacity(),
                     sound.baseOffset(),
                     sound.nextOffset(),
                     () -> context.buffers().give(buffer));

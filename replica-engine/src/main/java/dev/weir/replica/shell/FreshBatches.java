@@ -29,13 +29,16 @@ record FreshBatches(
     /// Several batches are put together up to here: one push costs more than such a copy.
     static final int GATHERED_BYTES_MAX = 64 << 10;
 
+    /// Allows for the header of a request with a single batch.
+    private static final int ARRAY_SLACK_BYTES = 1024;
+
     /// @param batches as appended, in order
     /// @return null if they are too many to be put together: the log has them too
     static @Nullable FreshBatches of(
             long baseOffset, long endOffset, List<ByteBuffer> batches, LongConsumer held) {
         if (batches.size() == 1) {
             return new FreshBatches(
-                    baseOffset, endOffset, batches.getFirst(), held, new AtomicInteger());
+                    baseOffset, endOffset, detached(batches.getFirst()), held, new AtomicInteger());
         }
         var size = 0;
         for (var batch : batches) {
@@ -47,6 +50,16 @@ record FreshBatches(
         var gathered = ByteBuffer.allocate(size);
         batches.forEach(batch -> gathered.put(batch.duplicate()));
         return new FreshBatches(baseOffset, endOffset, gathered.flip(), held, new AtomicInteger());
+    }
+
+    /// Copies a batch that is a small part of its array. It would otherwise keep a whole request
+    /// for many partitions in memory, of which only the batch is counted.
+    @SuppressWarnings("ByteBufferBackingArray") // Only the length of the array is used.
+    private static ByteBuffer detached(ByteBuffer batch) {
+        int size = batch.remaining();
+        return batch.hasArray() && batch.array().length > 2L * size + ARRAY_SLACK_BYTES
+                ? ByteBuffer.allocate(size).put(batch.duplicate()).flip()
+                : batch;
     }
 
     /// Lends them to one more push, which [releases][#release] them.

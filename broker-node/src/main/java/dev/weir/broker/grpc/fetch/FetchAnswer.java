@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// @param batches stand for `record_batches`; held by the caller until the answer is handed over
 public record FetchAnswer(FetchResponse response, @Nullable LogSlice batches) {
 
+    /// Not a message: sending it resets the stream, which also drops the unsent messages. gRPC has
+    /// no other way for a server to do so; an error status would wait behind them.
+    static final FetchAnswer RESET = of(FetchResponse.getDefaultInstance());
+
     static FetchAnswer of(FetchResponse response) {
         return new FetchAnswer(response, null);
     }

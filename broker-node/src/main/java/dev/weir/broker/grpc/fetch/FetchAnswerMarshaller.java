@@ -10,6 +10,7 @@ import dev.weir.log.LogSlice;
 
 import io.grpc.Drainable;
 import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,14 @@ public final class FetchAnswerMarshaller implements Marshaller<FetchAnswer> {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // RESET equals an empty response.
     public InputStream stream(FetchAnswer answer) {
+        if (answer == FetchAnswer.RESET) {
+            // gRPC resets a stream whose marshaller throws.
+            throw Status.CANCELLED
+                    .withDescription("the consumer does not read its fetch stream")
+                    .asRuntimeException();
+        }
         var batches = answer.batches();
         if (batches == null) {
             return stock.stream(answer.response());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.fetch;
 
+import com.google.protobuf.MessageLite;
+
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
@@ -16,6 +18,7 @@ import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.grpc.CallGuard;
 import dev.weir.broker.grpc.FetchContext;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.LeaderCall;
@@ -71,12 +74,9 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                                             Operation.READ,
                                             epoch),
                                     request.getMaxWaitMs());
-                    start(
-                            caller,
-                            subject,
-                            epoch,
-                            new ReadQuestion(request, subject.errors(), answer),
-                            answer);
+                    var memory = context.memory().lease();
+                    var question = new ReadQuestion(request, subject.errors(), answer, memory);
+                    start(caller, subject, epoch, question, answer, memory::close);
                 });
     }
 
@@ -103,7 +103,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                                     subject.errors(),
                                     response -> end(answer, response),
                                     error -> refuse(answer, error));
-                    start(caller, subject, epoch, question, answer);
+                    start(caller, subject, epoch, question, answer, () -> {});
                 });
     }
 
@@ -123,12 +123,9 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                                             Operation.READ,
                                             OptionalInt.empty()),
                                     0);
-                    start(
-                            caller,
-                            subject,
-                            OptionalInt.empty(),
-                            new SearchQuestion(request, subject.errors(), answer),
-                            answer);
+                    var memory = context.memory().lease();
+                    var question = new SearchQuestion(request, subject.errors(), answer, memory);
+                    start(caller, subject, OptionalInt.empty(), question, answer, memory::close);
                 });
     }
 
@@ -136,20 +133,25 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
         private final SearchRequest request;
         private final PartitionErrors errors;
+        private final FetchMemory.Lease memory;
         private volatile @Nullable SearchCall under;
 
         SearchQuestion(
                 SearchRequest request,
                 PartitionErrors errors,
-                StreamObserver<SearchResponse> answer) {
-            super(response -> end(answer, response), error -> refuse(answer, error));
+                StreamObserver<SearchResponse> answer,
+                FetchMemory.Lease memory) {
+            super(response -> end(answer, response, memory), error -> refuse(answer, error));
+            this.memory = memory;
             this.request = request;
             this.errors = errors;
         }
 
         @Override
         public void ask(Partition replica, Consumer<ApiError> refusal) {
-            var call = new SearchCall(context, request, replica, errors, this::answered, refusal);
+            var call =
+                    new SearchCall(
+                            context, request, replica, errors, memory, this::answered, refusal);
             under = call;
             call.start();
         }
@@ -184,21 +186,26 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     /// Another node's question is answered here or not at all.
+    ///
+    /// @param onEnded run when the response has been sent or the call is cancelled
     private <A> void start(
             Caller caller,
             LeaderCall.Subject subject,
             OptionalInt epoch,
             LocalQuestion<A> question,
-            StreamObserver<A> answer) {
+            StreamObserver<A> answer,
+            Runnable onEnded) {
         var call =
                 new LeaderCall<>(
                         context.forwarding(), context.router().partitions(), subject, question);
-        ((ServerCallStreamObserver<A>) answer)
-                .setOnCancelHandler(
-                        () -> {
-                            call.cancel();
-                            question.cancel();
-                        });
+        var observer = (ServerCallStreamObserver<A>) answer;
+        observer.setOnCloseHandler(onEnded);
+        observer.setOnCancelHandler(
+                () -> {
+                    call.cancel();
+                    question.cancel();
+                    onEnded.run();
+                });
         if (caller.isForwarded()) {
             question.ask(context.router().replica(subject.partition(), epoch), question::refused);
         } else {
@@ -210,20 +217,23 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
         private final ReadRequest request;
         private final PartitionErrors errors;
-        private final StreamObserver<ReadResponse> answer;
+        private final FetchMemory.Lease memory;
         private volatile @Nullable ReadCall under;
 
         ReadQuestion(
-                ReadRequest request, PartitionErrors errors, StreamObserver<ReadResponse> answer) {
-            super(response -> end(answer, response), error -> refuse(answer, error));
+                ReadRequest request,
+                PartitionErrors errors,
+                StreamObserver<ReadResponse> answer,
+                FetchMemory.Lease memory) {
+            super(response -> end(answer, response, memory), error -> refuse(answer, error));
             this.request = request;
             this.errors = errors;
-            this.answer = answer;
+            this.memory = memory;
         }
 
         @Override
         public void ask(Partition replica, Consumer<ApiError> refusal) {
-            var place = new ReadCall.Place(replica, errors, answer, refusal);
+            var place = new ReadCall.Place(replica, errors, memory, this::answered, refusal);
             var call = new ReadCall(context, request, place);
             under = call;
             call.start();
@@ -245,6 +255,13 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     private static OptionalInt epoch(boolean isNamed, int epoch) {
         return isNamed ? OptionalInt.of(epoch) : OptionalInt.empty();
+    }
+
+    /// Responds with records, which are counted until the transport has sent them.
+    private static <A extends MessageLite> void end(
+            StreamObserver<A> answer, A response, FetchMemory.Lease memory) {
+        memory.add(response.getSerializedSize());
+        end(answer, response);
     }
 
     private static <A> void end(StreamObserver<A> answer, A response) {

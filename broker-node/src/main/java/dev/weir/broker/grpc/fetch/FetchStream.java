@@ -18,6 +18,7 @@ import dev.weir.broker.grpc.FetchContext;
 import dev.weir.broker.grpc.IdleWatch;
 import dev.weir.broker.grpc.admin.ImageViews;
 import dev.weir.broker.grpc.produce.TopicNews;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.routing.LeaderRefusals;
@@ -66,6 +67,10 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     private final ForwardedFetches forwarded;
     private final TopicNews.Reader news;
     private final SubscriptionStarts starts;
+
+    /// The batches that the transport has not sent yet.
+    private final FetchMemory.Lease unsent;
+
     private final Map<Integer, FetchSubscription> subscriptions = new HashMap<>();
     private final ArrayDeque<FetchSubscription> ready = new ArrayDeque<>();
     private @Nullable FetchSubscription turn;
@@ -78,6 +83,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         this.context = context;
         this.caller = caller;
         this.call = call;
+        this.unsent = context.memory().lease(() -> event(this::resetSlowConsumer));
         this.news = context.news().new Reader(topic -> event(() -> tell(topic)));
         var place = new Place();
         this.forwarded =
@@ -92,13 +98,14 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
                         context.timers(),
                         context.limits().streamIdleMs(),
                         () -> !waitsForData,
-                        () -> event(() -> fail(StreamEnds.idle(context.limits().streamIdleMs()))));
+                        () -> event(this::endIdle));
     }
 
     void start() {
         call.disableAutoRequest();
         call.setOnReadyHandler(() -> event(this::resumeInbound));
-        call.setOnCancelHandler(() -> event(this::close));
+        call.setOnCancelHandler(() -> event(this::onCallEnded));
+        call.setOnCloseHandler(() -> event(this::onCallEnded));
         context.streams().add(this);
         context.meters().streams("fetch", 1);
         idle.start();
@@ -142,6 +149,9 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         turns.run(
                 () -> {
                     event.run();
+                    if (!ended && call.isReady()) {
+                        unsent.release();
+                    }
                     nextTurn();
                     forwarded.pump();
                     waitsForData = !subscriptions.isEmpty() && creditBytes > 0 && call.isReady();
@@ -226,7 +236,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     }
 
     private boolean mayPush() {
-        return !ended && creditBytes > 0 && call.isReady();
+        return !ended && creditBytes > 0 && call.isReady() && !unsent.isWaiting();
     }
 
     private void nextTurn() {
@@ -272,6 +282,12 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
             var nearer = context.router().nearer(subscription.partition(), rack);
             if (nearer.isPresent()) {
                 leave(subscription, ImageViews.nearer(nearer.get()));
+                return;
+            }
+            int memoryBytes = data.slice().memoryBytes();
+            if (!unsent.tryAdd(memoryBytes)) {
+                ready.addFirst(subscription);
+                unsent.await(memoryBytes, () -> event(() -> {}));
                 return;
             }
             push(subscription, data);
@@ -362,6 +378,36 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         }
     }
 
+    private void endIdle() {
+        if (unsent.heldBytes() > 0) {
+            reset();
+        } else {
+            fail(StreamEnds.idle(context.limits().streamIdleMs()));
+        }
+    }
+
+    private void resetSlowConsumer() {
+        if (!ended && !call.isReady()) {
+            LOG.atWarn()
+                    .addKeyValue("client", caller.address())
+                    .log(
+                            "Resetting the fetch stream of a consumer that does not read it: other"
+                                    + " consumers are waiting for the memory");
+            reset();
+        }
+    }
+
+    private void reset() {
+        send(FetchAnswer.RESET);
+        close();
+    }
+
+    /// The transport has sent or dropped everything.
+    private void onCallEnded() {
+        close();
+        unsent.close();
+    }
+
     private void close() {
         if (ended) {
             return;
@@ -426,6 +472,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         public void pushed(FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
             int size = batches.remaining();
             creditBytes -= size;
+            unsent.add(size);
             var answer = answer(subscription, bounds);
             send(answer.setRecordBatches(UnsafeByteOperations.unsafeWrap(batches)).build());
             idle.touch();

@@ -9,6 +9,7 @@ import dev.weir.broker.error.Defects;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.error.StreamEnds;
 import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.limits.Overload;
 import dev.weir.broker.routing.Positions;
@@ -18,8 +19,6 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
-
-import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +40,8 @@ final class ReadCall implements OpenStreams.Stream {
 
     private final FetchContext context;
     private final ReadRequest request;
-    private final StreamObserver<ReadResponse> answer;
+    private final FetchMemory.Lease memory;
+    private final Consumer<ReadResponse> onAnswer;
     private final Partition replica;
     private final OptionalInt leaderEpoch;
     private final PartitionErrors errors;
@@ -56,18 +56,21 @@ final class ReadCall implements OpenStreams.Stream {
     /// Where a read goes, and what becomes of it.
     ///
     /// @param replica is asked
-    /// @param answer told the records
+    /// @param memory counts the batches; closed by the caller
+    /// @param onAnswer told the records
     /// @param onRefused told why there are none, instead
     record Place(
             Partition replica,
             PartitionErrors errors,
-            StreamObserver<ReadResponse> answer,
+            FetchMemory.Lease memory,
+            Consumer<ReadResponse> onAnswer,
             Consumer<ApiError> onRefused) {}
 
     ReadCall(FetchContext context, ReadRequest request, Place place) {
         this.context = context;
         this.request = request;
-        this.answer = place.answer;
+        this.memory = place.memory;
+        this.onAnswer = place.onAnswer;
         this.leaderEpoch = place.errors.requestEpoch();
         this.errors = place.errors;
         this.replica = place.replica;
@@ -151,6 +154,13 @@ final class ReadCall implements OpenStreams.Stream {
             refuse(errors.of(outcome));
             return;
         }
+        // Mapped batches take no memory, but the records that are copied from them do.
+        int memoryBytes = Math.max(data.slice().memoryBytes(), data.slice().sizeBytes());
+        if (!memory.tryAdd(memoryBytes)) {
+            data.slice().release();
+            memory.await(memoryBytes, () -> fetch(offset, false));
+            return;
+        }
         try {
             context.workers().execute(() -> decode(offset, data));
         } catch (RejectedExecutionException full) {
@@ -176,7 +186,7 @@ final class ReadCall implements OpenStreams.Stream {
             context.meters().fetched(data.slice().sizeBytes());
             if (answered.compareAndSet(false, true)) {
                 context.streams().remove(this);
-                answer.onNext(
+                onAnswer.accept(
                         ReadResponse.newBuilder()
                                 .addAllRecords(records.records())
                                 .setNextOffset(records.nextOffset())
@@ -184,7 +194,6 @@ final class ReadCall implements OpenStreams.Stream {
                                 .setLogStartOffset(data.logStartOffset())
                                 .setLeaderEpoch(data.leaderEpoch())
                                 .build());
-                answer.onCompleted();
             }
         } catch (ApiException e) {
             refuse(e.error());

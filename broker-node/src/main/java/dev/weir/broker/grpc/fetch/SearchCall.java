@@ -10,6 +10,7 @@ import dev.weir.broker.error.Defects;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.fetch.RecordFilter;
 import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.Overload;
 import dev.weir.broker.net.RecordMessages;
 import dev.weir.record.Record;
@@ -71,6 +72,7 @@ final class SearchCall {
     private final RecordFilter filter;
     private final Partition replica;
     private final PartitionErrors errors;
+    private final FetchMemory.Lease memory;
     private final Consumer<SearchResponse> onAnswer;
     private final Consumer<ApiError> onRefused;
     private final AtomicBoolean isCancelled = new AtomicBoolean();
@@ -114,6 +116,7 @@ final class SearchCall {
             SearchRequest request,
             Partition replica,
             PartitionErrors errors,
+            FetchMemory.Lease memory,
             Consumer<SearchResponse> onAnswer,
             Consumer<ApiError> onRefused) {
         this.context = context;
@@ -121,6 +124,7 @@ final class SearchCall {
         this.filter = RecordFilter.of(request.getFilter());
         this.replica = replica;
         this.errors = errors;
+        this.memory = memory;
         this.onAnswer = onAnswer;
         this.onRefused = onRefused;
     }
@@ -148,6 +152,16 @@ final class SearchCall {
         replica.fetch(
                 command,
                 outcome -> {
+                    int memoryBytes =
+                            outcome instanceof FetchOutcome.Data data
+                                    ? data.slice().memoryBytes()
+                                    : 0;
+                    memory.release();
+                    if (!memory.tryAdd(memoryBytes)) {
+                        release(outcome);
+                        memory.await(memoryBytes, () -> read(offset, isFirst));
+                        return;
+                    }
                     try {
                         context.workers().execute(() -> on(outcome, offset, isFirst));
                     } catch (RejectedExecutionException full) {

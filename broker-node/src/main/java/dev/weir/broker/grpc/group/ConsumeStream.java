@@ -6,6 +6,7 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.Defects;
 import dev.weir.broker.error.StreamEnds;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.security.Principal;
@@ -13,6 +14,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.Consumer;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.RebalanceListener;
+import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -25,10 +27,12 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -71,6 +75,12 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
     private final Semaphore news = new Semaphore(0);
     private volatile @Nullable Consumer consumer;
 
+    private final AtomicBoolean isMemoryRevoked = new AtomicBoolean();
+
+    /// Counts a held batch that exceeds the stream's credit, and the next one, which the member
+    /// reads ahead.
+    private final FetchMemory.Lease memory;
+
     private final HeldBatches held;
     private final ArrayDeque<Delivery> unprocessed = new ArrayDeque<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
@@ -90,6 +100,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
         this.principal = principal;
         this.call = call;
         this.wishes = wishes;
+        this.memory = streams.largeBatches().lease(this::revokeMemory);
         this.held = new HeldBatches(wishes.config().reader().skipDamaged());
     }
 
@@ -135,13 +146,19 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
         }
     }
 
+    private void revokeMemory() {
+        isMemoryRevoked.set(true);
+        wake();
+    }
+
     /// The stream's whole life; on its own thread.
     void run() {
         End why;
         try (var client = streams.client(principal)) {
             var member = client.consumer(wishes.config(), new Rebalances());
             consumer = member;
-            try (held) {
+            try (held;
+                    memory) {
                 why = serve(member);
             } catch (ClientException.CorruptBatch damage) {
                 // What was delivered before it is the caller's, and does not come again.
@@ -176,14 +193,18 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
                 }
                 return over;
             }
+            if (isMemoryRevoked.getAndSet(false)) {
+                dropReadAhead(member);
+            }
             if (hasRoom() && !held.isEmpty()) {
                 deliver(held.next(wishes.recordsMax()));
-            } else if (hasRoom()) {
+            } else if (hasRoom() && !memory.isWaiting()) {
                 isBusy = false;
                 member.resume(member.assignment());
                 gather(member);
-            } else if (!awaitWord()) {
-                // The caller is busy for long. Polls go on: partitions come and go in them.
+            } else if (memory.isWaiting() || !awaitWord()) {
+                // The caller is busy for long, or memory is short. Polls go on: partitions come and
+                // go in them.
                 isBusy = true;
                 member.pause(member.assignment());
                 member.pollBatch(POLL).ifPresent(held::add);
@@ -199,10 +220,30 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
     /// Waits for records, and takes what is there beside them: small batches share a delivery.
     private void gather(Consumer member) {
         var next = member.pollBatch(POLL);
+        memory.release();
         while (next.isPresent()) {
             held.add(next.get());
+            int sizeBytes = next.get().batch().sizeBytes();
+            if (sizeBytes > ConsumeWishes.CREDIT_BYTES && !memory.tryAdd(2L * sizeBytes)) {
+                dropReadAhead(member);
+                memory.await(2L * sizeBytes, this::wake);
+                return;
+            }
             next = held.hasRoomBeside(wishes.recordsMax()) ? pollBeside(member) : Optional.empty();
         }
+    }
+
+    /// Frees every batch that has been read and not delivered. They are read again after a resume.
+    private void dropReadAhead(Consumer member) {
+        var undelivered = held.clear();
+        for (var partition : member.assignment()) {
+            var first = undelivered.get(partition);
+            var position = first == null ? member.position(partition) : OptionalLong.of(first);
+            position.ifPresent(offset -> member.seek(partition, StartPosition.at(offset)));
+        }
+        isBusy = true;
+        member.pause(member.assignment());
+        memory.release();
     }
 
     private static Optional<FetchedBatch> pollBeside(Consumer member) {

@@ -8,6 +8,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.grpc.FetchContext;
 import dev.weir.broker.grpc.InnerServices;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.security.Principal;
@@ -24,8 +25,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param services the node's own, through which the streams read and commit
 /// @param memory what they may hold together
+/// @param largeBatches bounds the batches that are larger than the credit of their streams
 /// @param context open streams and counts of the node
-public record ConsumeStreams(InnerServices services, MemoryBudget memory, FetchContext context) {
+public record ConsumeStreams(
+        InnerServices services,
+        MemoryBudget memory,
+        FetchMemory largeBatches,
+        FetchContext context) {
 
     StreamObserver<ConsumeRequest> open(
             ServerCallStreamObserver<ConsumeResponse> call, Principal principal) {

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -135,6 +137,17 @@ final class HeldBatches implements AutoCloseable {
         waiting.addFirst(
                 new FetchedBatch(
                         first.partition(), Math.max(offset, first.fromOffset()), first.batch()));
+    }
+
+    /// Drops all batches.
+    ///
+    /// @return for each partition, the first offset that has not been handed out
+    Map<TopicPartition, Long> clear() {
+        var offsets = new HashMap<TopicPartition, Long>();
+        waiting.forEach(batch -> offsets.putIfAbsent(batch.partition(), batch.fromOffset()));
+        close();
+        waiting.clear();
+        return offsets;
     }
 
     /// Others read these now.

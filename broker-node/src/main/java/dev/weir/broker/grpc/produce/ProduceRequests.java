@@ -6,6 +6,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Defects;
 import dev.weir.broker.grpc.produce.RecordSetEncoder.Placement;
+import dev.weir.broker.limits.ParsedSize;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
@@ -49,6 +50,20 @@ public final class ProduceRequests {
         return request.hasRecords()
                 || (batch.size() > attributesAt
                         && (batch.byteAt(attributesAt) & RecordBatchFormat.COMPRESSION_MASK) != 0);
+    }
+
+    /// Estimates the heap that a request takes until its batches are in a log. Structured records
+    /// are held twice, as objects and as batches that grow by doubling.
+    static long memoryBytes(ProduceRequest request) {
+        long sizeBytes = request.getSerializedSize();
+        if (!request.hasRecords()) {
+            return sizeBytes;
+        }
+        long parts = 0;
+        for (var record : request.getRecords().getRecordsList()) {
+            parts += 2 + record.getHeadersCount();
+        }
+        return 3 * sizeBytes + parts * ParsedSize.PART_BYTES;
     }
 
     /// Carries out a request. The message is consumed: its batch is stamped in place.

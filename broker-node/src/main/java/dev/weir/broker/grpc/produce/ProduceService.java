@@ -21,6 +21,7 @@ import dev.weir.broker.metadata.ProducerIds;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Caller;
 import dev.weir.turns.StreamTimers;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -54,19 +55,23 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
     public void append(AppendRequest request, StreamObserver<AppendResponse> answer) {
         // An observer without a handler for it throws when the caller has gone away.
         ((ServerCallStreamObserver<AppendResponse>) answer).setOnCancelHandler(() -> {});
-        int size = request.getSerializedSize();
-        context.meters().produceReceived(size);
-        if (!context.budget().tryAcquire(size)) {
-            refuse(answer, Overload.ofMemory(context.budget()));
-            return;
-        }
-        var once = new AppendAnswer(answer, size);
+        context.meters().produceReceived(request.getSerializedSize());
         var caller = CallGuard.caller();
+        var produce = asProduce(request);
+        long memoryBytes = ProduceRequests.memoryBytes(produce);
+        Runnable admitted = () -> append(produce, caller, new AppendAnswer(answer, memoryBytes));
+        switch (context.budget().acquire(memoryBytes, admitted)) {
+            case ADMITTED -> admitted.run();
+            case WAITS -> context.meters().budgetWait();
+            case REFUSED -> refuse(answer, Overload.ofMemory(context.budget()));
+        }
+    }
+
+    private void append(ProduceRequest produce, Caller caller, AppendAnswer once) {
         var sender = context.sender(caller);
         once.whenAnswered(sender::close);
         long nowMs = StreamTimers.nowMs();
         long deadlineMs = nowMs + caller.timeLeftMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
-        var produce = asProduce(request);
         Runnable dispatch = () -> context.requests().produce(produce, sender, deadlineMs, once);
         if (!ProduceRequests.computes(produce)) {
             dispatch.run();
@@ -174,12 +179,12 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
     private final class AppendAnswer implements ProduceAnswer {
 
         private final StreamObserver<AppendResponse> answer;
-        private final int size;
+        private final long memoryBytes;
         private volatile Runnable afterAnswer = () -> {};
 
-        AppendAnswer(StreamObserver<AppendResponse> answer, int size) {
+        AppendAnswer(StreamObserver<AppendResponse> answer, long memoryBytes) {
             this.answer = answer;
-            this.size = size;
+            this.memoryBytes = memoryBytes;
         }
 
         void whenAnswered(Runnable after) {
@@ -188,7 +193,7 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
 
         @Override
         public void bytesReleased() {
-            context.budget().release(size);
+            context.budget().release(memoryBytes);
         }
 
         @Override

@@ -109,17 +109,18 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
             return;
         }
         context.meters().produceReceived(size);
+        long memoryBytes = ProduceRequests.memoryBytes(request);
         var admission =
                 context.budget()
                         .acquire(
-                                size,
+                                memoryBytes,
                                 () -> {
-                                    process(request, size);
+                                    process(request, size, memoryBytes);
                                     requestNext();
                                 });
         switch (admission) {
             case ADMITTED -> {
-                process(request, size);
+                process(request, size, memoryBytes);
                 requestNext();
             }
             case WAITS -> context.meters().budgetWait();
@@ -152,23 +153,24 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         completeWhenAnswered();
     }
 
-    private void process(ProduceRequest request, int size) {
+    private void process(ProduceRequest request, int size, long memoryBytes) {
         if (!ProduceRequests.computes(request) && encoding.isIdle()) {
-            dispatch(request, size);
+            dispatch(request, size, memoryBytes);
             return;
         }
         // Later batches wait for the encoding before them, or sequences would overtake each other.
         try {
-            encoding.run(() -> dispatch(request, size));
+            encoding.run(() -> dispatch(request, size, memoryBytes));
         } catch (RejectedExecutionException full) {
-            context.budget().release(size);
+            context.budget().release(memoryBytes);
             refuse(request, size, Overload.ofWorkers());
         }
     }
 
-    private void dispatch(ProduceRequest request, int size) {
+    private void dispatch(ProduceRequest request, int size, long memoryBytes) {
         long deadlineMs = StreamTimers.nowMs() + ackTimeoutMs;
-        context.requests().produce(request, sender, deadlineMs, new Answer(request, size));
+        context.requests()
+                .produce(request, sender, deadlineMs, new Answer(request, size, memoryBytes));
     }
 
     /// Like an answer that nobody asked for, and counted as one.
@@ -185,14 +187,16 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         private final long requestId;
         private final boolean silent;
         private final int size;
+        private final long memoryBytes;
         private final int topicPartitions;
 
-        Answer(ProduceRequest request, int size) {
+        Answer(ProduceRequest request, int size, long memoryBytes) {
             this.topicPartitions =
                     request.hasTopicPartitions() ? request.getTopicPartitions() : UNSAID;
             this.requestId = request.getRequestId();
             this.silent = request.getAcks() == Acks.ACKS_NONE;
             this.size = size;
+            this.memoryBytes = memoryBytes;
         }
 
         @Override
@@ -204,7 +208,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
 
         @Override
         public void bytesReleased() {
-            context.budget().release(size);
+            context.budget().release(memoryBytes);
         }
 
         @Override

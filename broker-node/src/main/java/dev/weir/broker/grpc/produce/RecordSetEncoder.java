@@ -13,6 +13,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
 import dev.weir.record.RecordBatchBuilder;
+import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordHeader;
 
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,13 @@ public final class RecordSetEncoder {
         var compression = compression(set);
         var sequence = set.hasSequence() ? checked(set.getSequence()) : null;
         var open = new TreeMap<Integer, Open>();
+        // Records for many partitions must not get a large buffer each.
+        int firstBytes =
+                Math.min(
+                        batchBytesMax,
+                        RecordBatchFormat.HEADER_BYTES
+                                + set.getSerializedSize()
+                                        / (placement.fixed.isPresent() ? 1 : placement.count));
         long now = wallClockMs.getAsLong();
         for (int index = 0; index < set.getRecordsCount(); index++) {
             var record = set.getRecords(index);
@@ -90,7 +98,12 @@ public final class RecordSetEncoder {
             var batch =
                     open.computeIfAbsent(
                             partition,
-                            _ -> new Open(new RecordBatchBuilder(compression, batchBytesMax)));
+                            _ ->
+                                    new Open(
+                                            new RecordBatchBuilder(
+                                                    compression,
+                                                    batchBytesMax,
+                                                    new byte[firstBytes])));
             if (sequence != null && open.size() > 1) {
                 throw new ApiException(
                         ApiError.badField(

@@ -131,7 +131,7 @@ final class Fetches implements AutoCloseable {
         }
         var upstream = upstreams.get(node);
         if (upstream == null || upstream.isClosed()) {
-            upstream = nodes.open(node, call).orElse(null);
+            upstream = nodes.open(node, call, call::leaseFetchMemory).orElse(null);
         }
         if (upstream == null) {
             replied(node, part, new Reply.Lost(false));

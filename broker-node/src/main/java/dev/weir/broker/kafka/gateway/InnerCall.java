@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.gateway;
 
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.gateway.Question.Reply;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.security.Caller;
 
 import io.netty.channel.EventLoop;
@@ -83,6 +84,16 @@ final class InnerCall implements Call {
     @Override
     public void bytesReleased() {
         // Other parts of the request may still need theirs.
+    }
+
+    @Override
+    public FetchMemory fetchMemory() {
+        return outer.fetchMemory();
+    }
+
+    @Override
+    public FetchMemory.Lease leaseFetchMemory() {
+        return outer.leaseFetchMemory();
     }
 
     @Override

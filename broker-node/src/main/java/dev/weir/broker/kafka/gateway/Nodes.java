@@ -7,6 +7,7 @@ import dev.weir.broker.kafka.Handlers;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.NodeView;
 import dev.weir.broker.kafka.gateway.Question.Reply;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.security.Caller;
 import dev.weir.metadata.image.TopicImage;
 
@@ -14,6 +15,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -22,6 +24,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// All nodes, this one too, as they are asked for clients.
 ///
@@ -84,7 +87,7 @@ public record Nodes(
             }
             var known = byNode.get(node);
             if (known == null || known.isClosed()) {
-                known = open(node, call).orElse(null);
+                known = open(node, call, null).orElse(null);
             }
             if (known == null) {
                 then.accept(new Reply.Lost(false));
@@ -102,7 +105,9 @@ public record Nodes(
     }
 
     /// A connection of its own to another node.
-    Optional<Upstream> open(int node, Call call) {
+    ///
+    /// @param leases for responses with records; `null` if no fetch is sent
+    Optional<Upstream> open(int node, Call call, @Nullable Supplier<FetchMemory.Lease> leases) {
         return cluster.image()
                 .brokers()
                 .broker(node)
@@ -111,6 +116,7 @@ public record Nodes(
                                 new Upstream(
                                         call.loop(),
                                         socket,
-                                        broker.registration().internalEndpoint()));
+                                        broker.registration().internalEndpoint(),
+                                        leases));
     }
 }

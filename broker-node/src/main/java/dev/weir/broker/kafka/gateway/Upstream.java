@@ -2,11 +2,11 @@
 package dev.weir.broker.kafka.gateway;
 
 import dev.weir.broker.kafka.gateway.Question.Reply;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.kafka.Frames;
 import dev.weir.metadata.name.Endpoint;
 
 import io.netty.bootstrap.Bootstrap;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -14,14 +14,14 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// A connection to another node for one client's requests. They are answered in their order.
 ///
@@ -31,7 +31,7 @@ final class Upstream implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Upstream.class);
 
     private static final int CONNECT_MS = 2_000;
-    private static final int FRAME_BYTES_MAX = 1 << 30;
+
     private static final String CLIENT_ID = "weir-gateway";
 
     private final Channel channel;
@@ -43,7 +43,12 @@ final class Upstream implements AutoCloseable {
 
     private record Open(Question question, Consumer<Reply> then) {}
 
-    Upstream(EventLoop loop, Class<? extends Channel> type, Endpoint node) {
+    /// @param leases for responses with records; `null` if no fetch is sent
+    Upstream(
+            EventLoop loop,
+            Class<? extends Channel> type,
+            Endpoint node,
+            @Nullable Supplier<FetchMemory.Lease> leases) {
         var connecting =
                 new Bootstrap()
                         .group(loop)
@@ -54,9 +59,7 @@ final class Upstream implements AutoCloseable {
                                     @Override
                                     protected void initChannel(Channel made) {
                                         made.pipeline()
-                                                .addLast(
-                                                        new LengthFieldBasedFrameDecoder(
-                                                                FRAME_BYTES_MAX, 0, 4, 0, 4))
+                                                .addLast(new ResponseReader(leases))
                                                 .addLast(new Answers());
                                     }
                                 })
@@ -128,26 +131,25 @@ final class Upstream implements AutoCloseable {
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
-            var frame = (ByteBuf) message;
-            var bytes = new byte[frame.readableBytes()];
-            frame.readBytes(bytes);
-            frame.release();
+            var frame = (ResponseReader.Response) message;
             var asked = open.poll();
             if (asked == null) {
+                frame.release().run();
                 return;
             }
+            var question = asked.question;
+            var response = question.newResponse().get();
             try {
-                var question = asked.question;
-                var response = question.newResponse().get();
-                Frames.readResponse(
-                        ByteBuffer.wrap(bytes), question.api(), question.version(), response);
-                asked.then.accept(new Reply.Answered(response, () -> {}));
+                Frames.readResponse(frame.bytes(), question.api(), question.version(), response);
             } catch (RuntimeException e) {
+                frame.release().run();
                 LOG.error(
                         "an answer of another node to {} cannot be read", asked.question.api(), e);
                 asked.then.accept(new Reply.Lost(true));
                 close();
+                return;
             }
+            asked.then.accept(new Reply.Answered(response, frame.release()));
         }
 
         @Override

@@ -18,17 +18,26 @@ public final class FetchHandler implements Handler<FetchRequestData> {
     /// As many as Kafka's own brokers keep.
     private static final int SESSIONS_MAX = 1_000;
 
+    /// The estimated heap for one partition of a session.
+    private static final int PARTITION_BYTES = 400;
+
     /// The first version that names topics by id.
     private static final int BY_ID_VERSION = 13;
 
     private final FetchSessions sessions;
 
+    /// @param memoryBytes the heap that cached fetch sessions may take
     public FetchHandler(
-            PartitionRouter router, Leaders leaders, StreamTimers timers, RequestMeters meters) {
+            PartitionRouter router,
+            Leaders leaders,
+            StreamTimers timers,
+            RequestMeters meters,
+            long memoryBytes) {
         this(
                 new FetchSessions(
                         new FetchSession.Context(new FetchSources(router, leaders), timers, meters),
                         SESSIONS_MAX,
+                        Math.clamp(memoryBytes / PARTITION_BYTES, 1, Integer.MAX_VALUE),
                         StreamTimers::nowMs));
     }
 
@@ -48,7 +57,7 @@ public final class FetchHandler implements Handler<FetchRequestData> {
         }
         // Without partitions it only ends a session.
         boolean isKept = epoch == FetchSessions.INITIAL_EPOCH && !request.topics().isEmpty();
-        var slot = isKept ? sessions.open(isById(call)) : null;
+        var slot = isKept ? sessions.open(isById(call), partitionCount(request)) : null;
         if (slot == null) {
             sessions.once().poll(new FetchPoll(request, call, true, 0));
         } else {
@@ -58,7 +67,7 @@ public final class FetchHandler implements Handler<FetchRequestData> {
 
     private void goOn(FetchRequestData request, Call call) {
         var slot = sessions.find(request.sessionId());
-        if (slot == null) {
+        if (slot == null || !sessions.resize(slot, partitionCount(request))) {
             // It had to make room, or was another node's: the client begins again.
             refuse(call, Errors.FETCH_SESSION_ID_NOT_FOUND);
         } else if (slot.isById() != isById(call)) {
@@ -68,6 +77,14 @@ public final class FetchHandler implements Handler<FetchRequestData> {
         } else {
             slot.session().poll(new FetchPoll(request, call, false, slot.id()));
         }
+    }
+
+    private static int partitionCount(FetchRequestData request) {
+        int count = 0;
+        for (var topic : request.topics()) {
+            count += topic.partitions().size();
+        }
+        return count;
     }
 
     private static boolean isById(Call call) {

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.Call;
+import dev.weir.broker.limits.FetchMemory;
 import dev.weir.log.LogSlice;
 
 import org.apache.kafka.common.message.FetchRequestData;
@@ -40,6 +41,11 @@ final class FetchPoll {
     private final int bytesMax;
     private final LinkedHashSet<Reading> touched = new LinkedHashSet<>();
     private final @Nullable ReplicaRedirects redirects;
+    private final FetchMemory.Lease memory;
+
+    /// The size of the batches that are held for the response.
+    private long heldBytes;
+
     private long sentBytes;
     private boolean isTold;
     private Stage stage = Stage.READING;
@@ -54,7 +60,12 @@ final class FetchPoll {
         this.call = call;
         this.isFull = isFull;
         this.response = new FetchResponseData().setSessionId(sessionId);
-        this.bytesMax = Math.clamp(request.maxBytes(), 1, ANSWER_BYTES_MAX);
+        this.memory = call.leaseFetchMemory();
+        this.bytesMax =
+                Math.clamp(
+                        Math.min(request.maxBytes(), call.fetchMemory().responseBytesMax()),
+                        1,
+                        ANSWER_BYTES_MAX);
         this.bytesMin = Math.min(bytesMax, request.minBytes());
         this.redirects =
                 request.rackId().isEmpty()
@@ -122,8 +133,45 @@ final class FetchPoll {
 
     /// Bytes that may still be read for it.
     int leftBytes() {
-        long taken = touched.stream().mapToLong(Reading::takenBytes).sum();
-        return (int) Math.max(0, bytesMax - taken);
+        return isMemoryFull() ? 0 : (int) Math.max(0, bytesMax - heldBytes);
+    }
+
+    /// Many small slices can take much more memory than their batches have bytes.
+    private boolean isMemoryFull() {
+        return memory.heldBytes() >= call.fetchMemory().responseBytesMax();
+    }
+
+    /// Gives a slice to its partition for the response, if there is memory for it.
+    ///
+    /// @return `false` if the caller still owns the slice
+    boolean tryHold(Reading reading, LogSlice slice) {
+        if (!memory.tryAdd(slice.memoryBytes())) {
+            return false;
+        }
+        heldBytes += slice.sizeBytes();
+        reading.take(slice);
+        return true;
+    }
+
+    boolean holdsRecords() {
+        return heldBytes > 0;
+    }
+
+    /// Releases the held slices. Their partitions remember the size and read them again later.
+    void releaseRecords() {
+        for (var reading : touched) {
+            var slice = reading.release();
+            if (slice != null) {
+                reading.see(slice);
+            }
+        }
+        heldBytes = 0;
+        memory.release();
+    }
+
+    /// Waits until the next [#tryHold] will succeed.
+    void awaitMemory(long bytes, Runnable onReserved) {
+        memory.await(bytes, onReserved);
     }
 
     /// Whether it is to be answered now. A partition that has all that it may give is a reason too:
@@ -136,7 +184,7 @@ final class FetchPoll {
                 return true;
             }
         }
-        return isTold || bytes >= bytesMin;
+        return isTold || bytes >= bytesMin || isMemoryFull();
     }
 
     /// Size of the records in the answer, once it is sent.
@@ -169,7 +217,12 @@ final class FetchPoll {
                 topic.partitions().add(reading.place());
             }
         }
-        call.answer(response, () -> sent.forEach(LogSlice::release));
+        call.answer(
+                response,
+                () -> {
+                    sent.forEach(LogSlice::release);
+                    memory.close();
+                });
     }
 
     private int give(Reading reading, LogSlice slice) {

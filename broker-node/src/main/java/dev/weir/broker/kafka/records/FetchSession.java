@@ -4,6 +4,7 @@ package dev.weir.broker.kafka.records;
 import dev.weir.broker.kafka.records.FetchPoll.Stage;
 import dev.weir.broker.kafka.records.Reading.Name;
 import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.log.LogSlice;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.turns.SerialTurns;
 import dev.weir.turns.StreamTimers;
@@ -31,6 +32,9 @@ final class FetchSession {
     /// How long a client is to leave a busy node alone.
     private static final int BUSY_MS = 100;
 
+    /// The longest wait for memory before an empty response; below the request timeout of clients.
+    private static final long MEMORY_WAIT_MS = 15_000;
+
     /// What all sessions of a node have.
     record Context(FetchSources sources, StreamTimers timers, RequestMeters meters) {}
 
@@ -43,6 +47,7 @@ final class FetchSession {
     private final LinkedHashSet<Reading> ready = new LinkedHashSet<>();
 
     private boolean isKept;
+    private volatile int partitionCount;
     private @Nullable FetchPoll poll;
 
     /// @param isKept whether it outlives its first fetch
@@ -61,12 +66,18 @@ final class FetchSession {
                     }
                     poll = next;
                     change(next.request());
+                    partitionCount = partitions.size();
                     if (next.isFull()) {
                         partitions.values().forEach(next::touch);
                     }
                     readNext(next, ready);
                 });
         next.call().onStopping(() -> turns.run(() -> answer(next)));
+    }
+
+    /// The number of partitions after the last fetch began. Thread-safe.
+    int partitionCount() {
+        return partitionCount;
     }
 
     /// Forgets all of it, after a fetch that is under way.
@@ -144,11 +155,35 @@ final class FetchSession {
         }
         if (outcome instanceof FetchOutcome.Data data) {
             reading.bounds(data.highWatermark(), data.logStartOffset());
-            reading.take(data.slice());
+            if (!now.tryHold(reading, data.slice())) {
+                wanted.addFirst(reading);
+                awaitMemory(now, wanted, data.slice());
+                return;
+            }
         } else {
             refuse(now, reading, outcome);
         }
         readNext(now, wanted);
+    }
+
+    /// Discards a slice for which there is no memory. A fetch that has other records is answered;
+    /// one that has none reads again when memory is free.
+    private void awaitMemory(FetchPoll now, SequencedCollection<Reading> wanted, LogSlice slice) {
+        int memoryBytes = slice.memoryBytes();
+        slice.release();
+        if (now.holdsRecords()) {
+            answer(now);
+            return;
+        }
+        now.timer(context.timers.after(MEMORY_WAIT_MS, () -> turns.run(() -> answer(now))));
+        now.awaitMemory(memoryBytes, () -> turns.run(() -> resume(now, wanted)));
+    }
+
+    private void resume(FetchPoll now, SequencedCollection<Reading> wanted) {
+        if (now.equals(poll)) {
+            now.enter(now.stage());
+            readNext(now, wanted);
+        }
     }
 
     private void await(FetchPoll now) {
@@ -156,13 +191,8 @@ final class FetchSession {
         now.timer(
                 context.timers.after(
                         now.request().maxWaitMs(), () -> turns.run(() -> readAgain(now))));
-        for (var reading : List.copyOf(now.touched())) {
-            var read = reading.release();
-            if (read != null) {
-                reading.see(read);
-            }
-            await(reading);
-        }
+        now.releaseRecords();
+        List.copyOf(now.touched()).forEach(this::await);
     }
 
     /// It waits at its replica, whether or not a fetch does.
@@ -186,9 +216,8 @@ final class FetchSession {
         now.touch(reading);
         if (outcome instanceof FetchOutcome.Data data) {
             reading.bounds(data.highWatermark(), data.logStartOffset());
-            if (reading.isFresh() && data.slice().sizeBytes() >= now.bytesMin()) {
-                reading.take(data.slice());
-            } else {
+            boolean isEnough = reading.isFresh() && data.slice().sizeBytes() >= now.bytesMin();
+            if (!isEnough || !now.tryHold(reading, data.slice())) {
                 reading.see(data.slice());
             }
         } else {

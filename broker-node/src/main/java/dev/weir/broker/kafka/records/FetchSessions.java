@@ -25,8 +25,10 @@ final class FetchSessions {
 
     private final FetchSession.Context context;
     private final int countMax;
+    private final int partitionsMax;
     private final LongSupplier clock;
     private final Map<Integer, Slot> slots = new HashMap<>(); // guarded by this
+    private long partitions; // guarded by this
 
     /// A session with its number.
     static final class Slot {
@@ -36,6 +38,7 @@ final class FetchSessions {
         private final boolean isById;
         private int nextEpoch = 1;
         private long usedMs;
+        private int partitions;
 
         private Slot(int id, FetchSession session, boolean isById, long nowMs) {
             this.usedMs = nowMs;
@@ -59,8 +62,11 @@ final class FetchSessions {
     }
 
     /// @param countMax most sessions at a time
+    /// @param partitionsMax most partitions in all sessions together
     /// @param clock monotonic milliseconds
-    FetchSessions(FetchSession.Context context, int countMax, LongSupplier clock) {
+    FetchSessions(
+            FetchSession.Context context, int countMax, int partitionsMax, LongSupplier clock) {
+        this.partitionsMax = partitionsMax;
         this.clock = clock;
         this.context = context;
         this.countMax = countMax;
@@ -73,9 +79,11 @@ final class FetchSessions {
 
     /// A new session that is kept.
     ///
+    /// @param partitionCount the number of partitions in the first fetch
     /// @return `null` if there is no room
-    synchronized @Nullable Slot open(boolean isById) {
-        if (!evict() && slots.size() >= countMax) {
+    synchronized @Nullable Slot open(boolean isById, int partitionCount) {
+        evict();
+        if (slots.size() >= countMax || partitions + partitionCount > partitionsMax) {
             return null;
         }
         int id;
@@ -84,18 +92,18 @@ final class FetchSessions {
         } while (slots.containsKey(id));
         var slot = new Slot(id, new FetchSession(context, true), isById, clock.getAsLong());
         slots.put(id, slot);
+        setPartitions(slot, partitionCount);
         return slot;
     }
 
     /// The one that has been idle for longest goes, whether or not there is room: its client may be
     /// gone, and it waits at replicas, of which each has so many places.
-    private boolean evict() {
+    private void evict() {
         var oldest =
                 slots.values().stream()
                         .min(Comparator.comparingLong(slot -> slot.usedMs))
                         .filter(slot -> clock.getAsLong() - slot.usedMs > IDLE_MS);
         oldest.ifPresent(slot -> close(slot.id));
-        return oldest.isPresent();
     }
 
     synchronized @Nullable Slot find(int id) {
@@ -114,10 +122,33 @@ final class FetchSessions {
         return true;
     }
 
+    /// Counts the partitions of a session before a fetch that may add some, and closes the session
+    /// if they do not fit.
+    ///
+    /// @param namedPartitions the number of partitions in the fetch, new or not
+    /// @return `false` if the session was closed
+    synchronized boolean resize(Slot slot, int namedPartitions) {
+        if (slots.get(slot.id) != slot) {
+            return false;
+        }
+        setPartitions(slot, slot.session.partitionCount() + namedPartitions);
+        if (partitions > partitionsMax) {
+            close(slot.id);
+            return false;
+        }
+        return true;
+    }
+
+    private void setPartitions(Slot slot, int count) {
+        partitions += count - slot.partitions;
+        slot.partitions = count;
+    }
+
     /// Forgets a session, if there is one.
     synchronized void close(int id) {
         var slot = slots.remove(id);
         if (slot != null) {
+            setPartitions(slot, 0);
             slot.session.end();
         }
     }

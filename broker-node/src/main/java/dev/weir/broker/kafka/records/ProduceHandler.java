@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -53,6 +54,8 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
 
     /// Limits the record errors of one response, each of which is larger than a small record.
     private static final int RECORD_ERRORS_MAX = 10_000;
+
+    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
     private final Senders senders;
     private final Leaders leaders;
@@ -76,7 +79,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
             for (var partition : topic.partitionData()) {
                 var place = new PartitionProduceResponse().setIndex(partition.index());
                 told.partitionResponses().add(place);
-                var batch = new Batch(topic, partition, place, answer);
+                var batch = new Batch(key(topic), partition, place, answer);
                 isHeavy |= batch.isCompressed();
                 sizeBytes += batch.bytes.remaining();
                 batches.add(batch);
@@ -200,25 +203,29 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
     /// One partition's batch.
     private final class Batch implements BatchListener {
 
-        private final TopicProduceData named;
+        private final TopicKey key;
         private final PartitionProduceResponse place;
         private final Answer answer;
-        private final ByteBuffer bytes;
+
+        /// Replaced by an empty buffer once the batch is in the log: it points into the request,
+        /// which is no longer counted while the batch waits for the followers.
+        private volatile ByteBuffer bytes;
+
         private final AtomicBoolean isRead = new AtomicBoolean();
         private @Nullable TopicImage topic;
 
         Batch(
-                TopicProduceData named,
+                TopicKey key,
                 PartitionProduceData data,
                 PartitionProduceResponse place,
                 Answer answer) {
-            this.named = named;
+            this.key = key;
             this.place = place;
             this.answer = answer;
             this.bytes =
                     data.records() instanceof MemoryRecords records
                             ? records.buffer().slice()
-                            : ByteBuffer.allocate(0);
+                            : NO_BYTES;
         }
 
         boolean isCompressed() {
@@ -231,13 +238,14 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         }
 
         void append(Sender sender, Sender.Terms terms) {
-            var found = sender.topic(key(named));
+            var found = sender.topic(key);
             topic = found;
             sender.append(found, place.index(), bytes, terms, this);
         }
 
         @Override
         public void bytesReleased() {
+            bytes = NO_BYTES;
             if (isRead.compareAndSet(false, true) && answer.unread.decrementAndGet() == 0) {
                 answer.call.bytesReleased();
             }
@@ -254,7 +262,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         public void keysMissing(List<Integer> indexes) {
             var message =
                     "Compacted topic cannot accept message without key in topic partition "
-                            + named.name()
+                            + Objects.requireNonNull(topic).name()
                             + "-"
                             + place.index();
             for (int index : indexes) {

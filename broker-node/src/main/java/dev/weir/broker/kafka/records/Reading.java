@@ -223,11 +223,6 @@ final class Reading {
         return slice == null ? seenBytes : slice.sizeBytes();
     }
 
-    /// Bytes that are held for the answer.
-    int takenBytes() {
-        return slice == null ? 0 : slice.sizeBytes();
-    }
-
     /// Whether the last look found nothing at all, so that only news can change that.
     boolean isAtEnd() {
         return isFound

@@ -1,0 +1,413 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.ConsumeRequest;
+import dev.weir.api.v1.ConsumeStart;
+import dev.weir.api.v1.FetchRequest;
+import dev.weir.api.v1.FetchResponse;
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.RecordSet;
+import dev.weir.api.v1.StartPosition;
+import dev.weir.api.v1.Subscribe;
+import dev.weir.api.v1.Subscription;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.client.NewTopic;
+import dev.weir.client.WeirClient;
+import dev.weir.record.RecordBatches;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.BlockingClientCall;
+
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+/// Clients that ask nodes with a heap of 256 MB for more than that. Node 1 leads the partitions
+/// that are used; node 3 is a Kafka gateway and forwards to it.
+@Tag("long")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class MemoryLimitsIT {
+
+    private static final int LEADER = 1;
+    private static final int FOLLOWER = 2;
+    private static final int FORWARDER = 3;
+
+    /// A topic whose records are in segments that are not mapped, so that every read makes a copy.
+    private static final String BACKLOG = "backlog";
+
+    private static final int BACKLOG_RECORDS = 3;
+    private static final int BACKLOG_RECORD_BYTES = 6_000_000;
+    private static final int CONSUMERS = 50;
+
+    private final List<AutoCloseable> connections = Collections.synchronizedList(new ArrayList<>());
+    private Cluster cluster;
+    private WeirClient client;
+    private int backlogPartition;
+
+    @BeforeAll
+    void startCluster(@TempDir Path directory) throws IOException {
+        cluster =
+                Cluster.start(
+                        directory,
+                        3,
+                        new Cluster.Here() {
+                            @Override
+                            public List<String> prefix(int node) {
+                                return List.of("env", "WEIR_HEAP=256m");
+                            }
+
+                            @Override
+                            public String lines(int node) {
+                                // The paused follower and a busy machine must not move leaders.
+                                return "broker.session.timeout.ms=30000\n"
+                                        + (node == FORWARDER
+                                                ? "kafka.advertised.address=127.0.0.1:1"
+                                                : "");
+                            }
+                        });
+        client = cluster.connect();
+        backlogPartition =
+                createTopic(
+                        BACKLOG,
+                        1,
+                        Map.of("segment.bytes", "1048576", "max.message.bytes", "8000000"));
+        try (var producer = new KafkaSocket(cluster.node(LEADER), ApiKeys.PRODUCE, 9)) {
+            for (int i = 0; i < BACKLOG_RECORDS; i++) {
+                producer.send(produce(BACKLOG, backlogPartition, BACKLOG_RECORD_BYTES));
+                assertThat(offsetOf(producer.receive(ProduceResponseData.class))).isEqualTo(i);
+            }
+            // Rolls the last segment of the backlog.
+            producer.send(produce(BACKLOG, backlogPartition, 1));
+            producer.receive(ProduceResponseData.class);
+        }
+        cluster.node(LEADER).terminate();
+        cluster.restart(LEADER);
+        cluster.awaitServing(client);
+        cluster.awaitInSync(client, BACKLOG);
+    }
+
+    @AfterEach
+    void noNodeRanOutOfMemory() throws Exception {
+        for (var connection : connections) {
+            connection.close();
+        }
+        connections.clear();
+        for (var node : cluster.nodes()) {
+            assertThat(node.isAlive()).as("node %d: %s", node.id(), node.logTail()).isTrue();
+            assertThat(node.logText().lines()).noneMatch(line -> line.contains("MemoryError"));
+        }
+    }
+
+    @AfterAll
+    void stopCluster() {
+        client.close();
+        cluster.close();
+    }
+
+    /// librdkafka sends up to a million requests without waiting for a response.
+    @Test
+    void acceptsMorePipelinedProduceBytesThanTheHeapWhileAFollowerIsPaused() throws IOException {
+        int requests = 600;
+        int partition = createTopic("pipelined", 3, Map.of());
+        var request = produce("pipelined", partition, 500_000);
+        var producer = open(LEADER, ApiKeys.PRODUCE, 9);
+
+        cluster.node(FOLLOWER).pause();
+        try {
+            for (int i = 0; i < requests; i++) {
+                producer.send(request);
+            }
+        } finally {
+            cluster.node(FOLLOWER).resume();
+        }
+
+        for (int i = 0; i < requests; i++) {
+            assertThat(offsetOf(producer.receive(ProduceResponseData.class))).isEqualTo(i);
+        }
+        client.admin().deleteTopic("pipelined");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LEADER, FORWARDER})
+    void servesManyKafkaConsumersOfLargeBatchesAtOnce(int node) throws Exception {
+        runConcurrently(CONSUMERS, () -> readBacklogOverKafka(node));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LEADER, FORWARDER})
+    void servesManyGrpcConsumersOfLargeBatchesAtOnce(int node) throws Exception {
+        runConcurrently(CONSUMERS, () -> readBacklogOverGrpc(node));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LEADER, FORWARDER})
+    void servesManyUnaryReadsOfLargeBatchesAtOnce(int node) throws Exception {
+        var request =
+                ReadRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(BACKLOG))
+                        .setPartition(backlogPartition)
+                        .setStart(StartPosition.newBuilder().setOffset(0))
+                        .build();
+        runConcurrently(
+                CONSUMERS,
+                () -> {
+                    var response = FetchServiceGrpc.newBlockingStub(channel(node)).read(request);
+                    return assertThat(response.getNextOffset()).isEqualTo(1);
+                });
+    }
+
+    @Test
+    void servesManyConsumeStreamsOfLargeBatchesAtOnce() throws Exception {
+        var groups = new AtomicInteger();
+        runConcurrently(30, () -> consumeBacklog("group-" + groups.incrementAndGet()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LEADER, FORWARDER})
+    void disconnectsKafkaConsumersThatDoNotReadWhenOthersWait(int node) throws Exception {
+        long before = countLogLines(node, "Closing the connection of a consumer");
+        for (int i = 0; i < 12; i++) {
+            open(node, ApiKeys.FETCH, 12).send(fetch(0));
+        }
+
+        Await.until(
+                "a consumer is disconnected",
+                () -> countLogLines(node, "Closing the connection of a consumer") > before);
+        readBacklogOverKafka(node);
+    }
+
+    @Test
+    void resetsFetchStreamsThatAreNotReadWhenOthersWait() throws Exception {
+        for (int i = 0; i < 12; i++) {
+            var _ = subscribe(LEADER);
+        }
+
+        Await.until("a stream is reset", () -> countLogLines(LEADER, "Resetting the fetch") > 0);
+        readBacklogOverGrpc(LEADER);
+    }
+
+    @Test
+    void refusesARecordAboveTheFrameLimitWithRecordTooLarge() throws Exception {
+        int partition = createTopic("oversized", 3, Map.of());
+        Map<String, Object> config =
+                Map.of(
+                        "bootstrap.servers", cluster.node(LEADER).address(),
+                        "max.request.size", 90_000_000,
+                        "buffer.memory", 90_000_000);
+        var serializer = new ByteArraySerializer();
+        try (var producer = new KafkaProducer<>(config, serializer, serializer)) {
+            var large =
+                    producer.send(
+                            new ProducerRecord<>(
+                                    "oversized", partition, null, new byte[80_000_000]));
+            assertThatThrownBy(large::get).hasCauseInstanceOf(RecordTooLargeException.class);
+
+            var small =
+                    producer.send(new ProducerRecord<>("oversized", partition, null, new byte[1]));
+            assertThat(small.get().offset()).isZero();
+        }
+    }
+
+    @Test
+    void refusesGrpcRequestsOfMillionsOfEmptyRecords() throws Exception {
+        var records = Collections.nCopies(2_000_000, NewRecord.getDefaultInstance());
+        var request =
+                AppendRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(BACKLOG))
+                        .setRecords(RecordSet.newBuilder().addAllRecords(records))
+                        .build();
+
+        runConcurrently(
+                8,
+                () -> {
+                    var stub = ProduceServiceGrpc.newBlockingStub(channel(LEADER));
+                    return assertThatThrownBy(() -> stub.append(request))
+                            .isInstanceOf(StatusRuntimeException.class)
+                            .hasMessageContaining("split it into several");
+                });
+    }
+
+    /// Returns the partition that [#LEADER] leads.
+    private int createTopic(String name, int replicas, Map<String, String> configs) {
+        client.admin().createTopic(new NewTopic(name, 3, replicas, configs), false);
+        cluster.awaitInSync(client, name);
+        try (var leader = WeirClient.connect(cluster.node(LEADER).address())) {
+            Await.until(
+                    "the leader knows " + name, () -> !Cluster.partitions(leader, name).isEmpty());
+        }
+        return IntStream.range(0, 3)
+                .filter(partition -> cluster.leader(client, name, partition) == LEADER)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private long readBacklogOverKafka(int node) throws IOException {
+        var consumer = open(node, ApiKeys.FETCH, 12);
+        long offset = 0;
+        while (offset < BACKLOG_RECORDS) {
+            consumer.send(fetch(offset));
+            var response = consumer.receive(FetchResponseData.class);
+            var partition = response.responses().getFirst().partitions().getFirst();
+            assertThat(partition.errorCode()).isZero();
+            for (var batch : ((MemoryRecords) partition.records()).batches()) {
+                batch.ensureValid();
+                assertThat(batch.baseOffset()).isEqualTo(offset++);
+            }
+        }
+        return offset;
+    }
+
+    private long readBacklogOverGrpc(int node) throws Exception {
+        var stream = subscribe(node);
+        long offset = 0;
+        while (offset < BACKLOG_RECORDS) {
+            var response = stream.read();
+            assertThat(response.hasError()).as("%s", response.getError()).isFalse();
+            for (var batch : RecordBatches.in(response.getRecordBatches().asReadOnlyByteBuffer())) {
+                assertThat(batch.baseOffset()).isEqualTo(offset++);
+            }
+        }
+        return offset;
+    }
+
+    private BlockingClientCall<FetchRequest, FetchResponse> subscribe(int node) throws Exception {
+        var stream = FetchServiceGrpc.newBlockingV2Stub(channel(node)).fetch();
+        var subscribe =
+                Subscribe.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(BACKLOG))
+                        .setPartition(backlogPartition)
+                        .setStart(StartPosition.newBuilder().setOffset(0));
+        stream.write(FetchRequest.newBuilder().setSubscribe(subscribe).build());
+        stream.write(FetchRequest.newBuilder().setGrantBytes(64 << 20).build());
+        return stream;
+    }
+
+    private long consumeBacklog(String group) throws Exception {
+        var stream = GroupServiceGrpc.newBlockingV2Stub(channel(LEADER)).consume();
+        var start =
+                ConsumeStart.newBuilder()
+                        .setGroup(group)
+                        .setSubscription(Subscription.newBuilder().addTopics(BACKLOG));
+        stream.write(ConsumeRequest.newBuilder().setStart(start).build());
+        long offset = 0;
+        while (offset < BACKLOG_RECORDS) {
+            var delivery = stream.read();
+            for (var record : delivery.getRecordsList()) {
+                assertThat(record.getOffset()).isEqualTo(offset++);
+            }
+            stream.write(
+                    ConsumeRequest.newBuilder().setProcessed(delivery.getDeliveryId()).build());
+        }
+        return offset;
+    }
+
+    private static ProduceRequestData produce(String topic, int partition, int valueBytes) {
+        var record = new SimpleRecord(System.currentTimeMillis(), new byte[valueBytes]);
+        var batch =
+                new PartitionProduceData()
+                        .setIndex(partition)
+                        .setRecords(MemoryRecords.withRecords(Compression.NONE, record));
+        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+        request.topicData()
+                .add(new TopicProduceData().setName(topic).setPartitionData(List.of(batch)));
+        return request;
+    }
+
+    private static long offsetOf(ProduceResponseData response) {
+        var result = response.responses().iterator().next().partitionResponses().getFirst();
+        assertThat(result.errorCode()).as(result.errorMessage()).isZero();
+        return result.baseOffset();
+    }
+
+    private FetchRequestData fetch(long offset) {
+        var partition =
+                new FetchPartition()
+                        .setPartition(backlogPartition)
+                        .setFetchOffset(offset)
+                        .setPartitionMaxBytes(1 << 20);
+        return new FetchRequestData()
+                .setMaxWaitMs(10_000)
+                .setMinBytes(1)
+                .setMaxBytes(50 << 20)
+                .setSessionEpoch(-1)
+                .setTopics(
+                        List.of(
+                                new FetchTopic()
+                                        .setTopic(BACKLOG)
+                                        .setPartitions(List.of(partition))));
+    }
+
+    private KafkaSocket open(int node, ApiKeys api, int version) throws IOException {
+        var socket = new KafkaSocket(cluster.node(node), api, version);
+        connections.add(socket);
+        return socket;
+    }
+
+    private ManagedChannel channel(int node) {
+        var channel =
+                NettyChannelBuilder.forTarget(cluster.node(node).address())
+                        .usePlaintext()
+                        .flowControlWindow(1 << 20)
+                        .maxInboundMessageSize(2 * BACKLOG_RECORD_BYTES)
+                        .build();
+        connections.add(channel::shutdownNow);
+        return channel;
+    }
+
+    private long countLogLines(int node, String text) {
+        return cluster.node(node).logText().lines().filter(line -> line.contains(text)).count();
+    }
+
+    private static <T> void runConcurrently(int count, Callable<T> task) throws Exception {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var result :
+                    threads.invokeAll(Collections.nCopies(count, task), 2, TimeUnit.MINUTES)) {
+                result.get();
+            }
+        }
+    }
+}
