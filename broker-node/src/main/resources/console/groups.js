@@ -12,6 +12,9 @@ export const GroupState = ({ of }) => {
   return html`<${State} is=${is}>${word}</>`;
 };
 
+// A group that has committed nothing has no known lag at all.
+const isLagUnknown = group => group.unknownLagPartitions > 0 && group.lastCommitMs === undefined;
+
 export function Groups({ values }) {
   const { q = "", kind = "", by = "", up, skip = "0" } = values;
   const request = { namePart: q.trim(), kind: kind || undefined, order: by || undefined, ascending: !!up, skip: Number(skip) || 0, max: MAX };
@@ -25,8 +28,8 @@ export function Groups({ values }) {
         <${Choice} is=${kind} onChoose=${next => show({ kind: next, skip: "" })} all=${KINDS.map(([value, name], i) => [value, name, data && count(data.ofKind?.[i])])}/></search>
       <table><thead><tr><${By} ...${sorted} order="GROUP_ORDER_NAME">Group</><th>State</th><th class="n opt">Members</th><th class="fill opt">Reads</th><${By} ...${sorted} order="" class="n">Behind</><th class="opt">Last hour</th><${By} ...${sorted} order="GROUP_ORDER_UNREAD" class="n opt">Unread</><th class="n opt">Last commit</th></tr></thead>
       <tbody>${groups ? groups.map(each => html`<tr key=${each.group}><th scope="row"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td><${GroupState} of=${each}/></td>
-        <td class="n opt">${count(each.members)}</td><td class="fill opt">${(each.topics || []).join(", ")}</td><td class="n">${duration(each.behindMs)}</td>
-        <td class="opt"><${Spark} values=${(each.trend || []).map(Number)} label="unread, last hour"/></td><td class="n opt">${count(each.unread)}</td><td class="n opt">${ago(each.lastCommitMs)}</td></tr>`) : html`<${Waiting} columns="8"/>`}</tbody></table>
+        <td class="n opt">${count(each.members)}</td><td class="fill opt">${(each.topics || []).join(", ")}</td><td class="n">${isLagUnknown(each) ? "unknown" : duration(each.behindMs)}</td>
+        <td class="opt"><${Spark} values=${(each.trend || []).map(Number)} label="unread, last hour"/></td><td class="n opt">${isLagUnknown(each) ? "unknown" : count(each.unread)}</td><td class="n opt">${ago(each.lastCommitMs)}</td></tr>`) : html`<${Waiting} columns="8"/>`}</tbody></table>
       ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No group is like that.</p>` : html`<p>No groups yet. One begins when its first member reads.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
       <${Pages} skip=${request.skip} max=${MAX} shown=${groups?.length || 0} matches=${data?.matches || 0} onSkip=${n => show({ skip: n || "" }, true)}/>
     </section>`;

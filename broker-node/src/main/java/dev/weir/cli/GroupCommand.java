@@ -89,7 +89,8 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             name = "describe",
             description = {
                 "Shows a group's members, and for each partition who reads it, how far the group"
-                        + " has committed, and how many records it still has to read: LAG."
+                    + " has committed, and how many records it still has to read: LAG. Without a"
+                    + " committed offset, LAG is unknown and shown as -."
             },
             footer = {
                 "",

@@ -54,8 +54,8 @@ public record GroupDescription(
     /// @param committedOffset of the next record to read; empty: nothing was ever committed
     /// @param metadata what was committed beside the offset
     /// @param highWatermark exclusive; empty when the leader did not answer
-    /// @param lag records from the committed offset, or from the log start where nothing was
-    ///   committed, to the high watermark; empty when the leader did not answer
+    /// @param lag records from the committed offset to the high watermark; empty if either is
+    ///   unknown
     public record Partition(
             TopicPartition partition,
             String owner,

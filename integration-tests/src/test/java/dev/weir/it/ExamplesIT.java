@@ -193,7 +193,12 @@ class ExamplesIT {
                 () -> {
                     try {
                         return describeGroup(cluster).getPartitionsList().stream()
-                                .allMatch(each -> each.hasLag() && each.getLag() == 0);
+                                .allMatch(
+                                        each ->
+                                                each.hasLag()
+                                                        ? each.getLag() == 0
+                                                        : each.hasHighWatermark()
+                                                                && each.getHighWatermark() == 0);
                     } catch (StatusRuntimeException e) {
                         // Its coordinator may be on the way to another node.
                         return false;

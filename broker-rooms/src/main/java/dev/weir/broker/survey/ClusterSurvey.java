@@ -221,7 +221,10 @@ public final class ClusterSurvey {
         var missing =
                 survey.groups().values().stream()
                         .flatMap(group -> group.partitions().stream())
-                        .filter(partition -> partition.unread().isEmpty())
+                        .filter(
+                                partition ->
+                                        partition.committed().isPresent()
+                                                && partition.unread().isEmpty())
                         .map(partition -> partition.id())
                         .distinct()
                         .filter(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-import java.util.OptionalLong;
 
 /// What can be read of a partition.
 ///
@@ -9,10 +8,8 @@ import java.util.OptionalLong;
 /// @param highWatermark exclusive
 public record LogBounds(long logStartOffset, long highWatermark) {
 
-    /// How many offsets are left to read for somebody who got so far.
-    ///
-    /// @param next the next one he wants; empty: he has read nothing
-    public long unreadFrom(OptionalLong next) {
-        return Math.max(0, highWatermark - Math.max(next.orElse(logStartOffset), logStartOffset));
+    /// Returns the number of readable offsets from a committed offset to the high watermark.
+    public long lag(long committedOffset) {
+        return Math.max(0, highWatermark - Math.max(committedOffset, logStartOffset));
     }
 }

@@ -144,10 +144,11 @@ public final class GroupViews {
         progress.committedOffset().ifPresent(partition::setCommittedOffset);
         progress.bounds()
                 .ifPresent(
-                        known ->
-                                partition
-                                        .setHighWatermark(known.highWatermark())
-                                        .setLag(known.unreadFrom(progress.committedOffset())));
+                        known -> {
+                            partition.setHighWatermark(known.highWatermark());
+                            progress.committedOffset()
+                                    .ifPresent(offset -> partition.setLag(known.lag(offset)));
+                        });
         return partition.build();
     }
 

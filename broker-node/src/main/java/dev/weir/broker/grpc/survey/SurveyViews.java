@@ -107,6 +107,7 @@ final class SurveyViews {
                         .setMembers(lag.summary().members())
                         .addAllTopics(row.topics())
                         .setUnread(lag.unread())
+                        .setUnknownLagPartitions(lag.unknownLagPartitions())
                         .setBehindMs(lag.behindMs())
                         .setFallingBehind(row.trend().isFallingBehind());
         lag.lastCommitMs().ifPresent(view::setLastCommitMs);

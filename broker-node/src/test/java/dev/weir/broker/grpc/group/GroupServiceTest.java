@@ -126,6 +126,13 @@ class GroupServiceTest {
         // Given
         createTopic("explained", 1);
         append("explained");
+        var start = GroupOffset.newBuilder().setTopic(topic("explained")).setOffset(0);
+        groups(1)
+                .commitOffsets(
+                        CommitOffsetsRequest.newBuilder()
+                                .setGroup("why")
+                                .addOffsets(start)
+                                .build());
         var first = new TestMember(cluster.channel(1), TestMember.of("why", "explained").build());
         var partition = first.awaitPartitions(1);
         var second = new TestMember(cluster.channel(2), TestMember.of("why", "explained").build());

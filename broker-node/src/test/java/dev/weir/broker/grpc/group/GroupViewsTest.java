@@ -34,13 +34,14 @@ class GroupViewsTest {
     }
 
     @Test
-    void lagCountsFromTheLogStartWhereNothingWasCommitted() {
+    void lagIsAbsentWithoutACommittedOffset() {
         var bounds = Optional.of(new LogBounds(10, 50));
 
         var group = GroupViews.described(description(GroupSummary.State.STABLE, bounds));
 
         assertThat(group.getPartitions(0).getLag()).isEqualTo(8);
-        assertThat(group.getPartitions(1).getLag()).isEqualTo(40);
+        assertThat(group.getPartitions(1).hasLag()).isFalse();
+        assertThat(group.getPartitions(1).getHighWatermark()).isEqualTo(50);
     }
 
     private static GroupDescription description(

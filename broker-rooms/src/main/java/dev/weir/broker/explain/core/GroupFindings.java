@@ -73,12 +73,18 @@ public final class GroupFindings {
 
     private static Finding healthy(GroupFacts facts) {
         int members = facts.group().members().size();
+        var uncommitted = facts.group().partitions();
+        uncommitted.removeAll(facts.group().offsets().keySet());
         return Finding.of(
                 FindingCode.GROUP_HEALTHY,
                 List.of(),
                 (members == 1 ? "1 member has " : members + " members have ")
                         + Words.partitions(facts.group().owners().size())
-                        + ", and the group has read everything");
+                        + (uncommitted.isEmpty()
+                                ? ", and the group has read everything"
+                                : "; the lag is unknown in "
+                                        + Words.partitions(uncommitted.size())
+                                        + " without a committed offset"));
     }
 
     private static Finding empty(GroupFacts facts) {

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /// How far a group got in its partitions, and what keeps it.
 final class GroupProgress {
@@ -74,9 +73,12 @@ final class GroupProgress {
             silent.add(new Place(partition, name, committed, 0, 0));
             return;
         }
-        var next = committed == null ? OptionalLong.empty() : OptionalLong.of(committed.offset());
-        long removed = bounds.logStartOffset() - next.orElse(bounds.logStartOffset());
-        var place = new Place(partition, name, committed, bounds.unreadFrom(next), removed);
+        if (committed == null) {
+            // The lag is unknown: members may have started at the end of the log.
+            return;
+        }
+        long removed = bounds.logStartOffset() - committed.offset();
+        var place = new Place(partition, name, committed, bounds.lag(committed.offset()), removed);
         if (place.removed > 0) {
             cutOff.add(place);
         }
@@ -178,11 +180,7 @@ final class GroupProgress {
                                 : "weir group describe " + Words.argument(facts.group().name()));
     }
 
-    private String lastCommit(long quietMs) {
-        boolean isNew = behind.stream().anyMatch(place -> place.committed == null);
-        if (isNew) {
-            return "; where the group never committed, every record counts";
-        }
+    private static String lastCommit(long quietMs) {
         return quietMs < STUCK_MS
                 ? "; members commit as they read"
                 : "; the last commit there is up to " + Words.time(quietMs) + " old";

@@ -16,7 +16,8 @@ import java.util.TreeSet;
 
 /// How far a group is behind, all partitions together. Immutable.
 ///
-/// @param unread records, at most: offsets may be missing between them
+/// @param unread records, at most: offsets may be missing between them. Partitions with unknown lag
+///   are left out
 /// @param behindMs age of the oldest record that is unread; 0 if there is none, or if its time is
 ///   not known
 /// @param lastCommitMs wall time; empty if it never committed
@@ -35,8 +36,8 @@ public record GroupLag(
     /// One partition.
     ///
     /// @param owner member id; empty: nobody has it
-    /// @param committed empty: nothing was ever committed, and everything counts as unread
-    /// @param unread empty while no leader tells
+    /// @param committed empty: nothing was ever committed
+    /// @param unread the lag; empty without a committed offset, and while no leader reports the end
     /// @param behindMs as for the group
     public record PartitionLag(
             TopicPartition id,
@@ -44,6 +45,11 @@ public record GroupLag(
             OptionalLong committed,
             OptionalLong unread,
             long behindMs) {}
+
+    /// Returns the number of partitions whose lag is unknown.
+    public int unknownLagPartitions() {
+        return (int) partitions.stream().filter(partition -> partition.unread.isEmpty()).count();
+    }
 
     /// @param ends partitions, by their leaders' words
     /// @param oldestUnread times of the first unread records, where they are known
@@ -96,10 +102,10 @@ public record GroupLag(
         var owner = group.owners().getOrDefault(id, "");
         var offset = group.offsets().get(id);
         var committed = offset == null ? OptionalLong.empty() : OptionalLong.of(offset.offset());
-        if (led == null) {
+        if (led == null || offset == null) {
             return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0);
         }
-        long next = firstUnread(committed, led);
+        long next = firstUnread(offset.offset(), led);
         long unread = Math.max(0, led.endOffset() - next);
         var time = unread == 0 ? null : oldestUnread.get(new Place(id, next));
         long behindMs = time == null ? 0 : Math.max(1, nowMs - time);
@@ -107,8 +113,8 @@ public record GroupLag(
     }
 
     /// What is below the log start was removed, and nobody can read it any more.
-    private static long firstUnread(OptionalLong committed, LedPartition led) {
-        return Math.max(led.startOffset(), committed.orElse(led.startOffset()));
+    private static long firstUnread(long committed, LedPartition led) {
+        return Math.max(led.startOffset(), committed);
     }
 
     /// A record, by its place.
@@ -117,20 +123,13 @@ public record GroupLag(
     /// The first unread records of a group, whose times tell how far it is behind.
     static List<Place> firstUnread(GroupReport group, Map<TopicPartition, LedPartition> ends) {
         var places = new ArrayList<Place>();
-        var all = new TreeSet<>(group.subscribed());
-        all.addAll(group.offsets().keySet());
-        for (var id : all) {
+        for (var entry : group.offsets().entrySet()) {
+            var id = entry.getKey();
             var led = ends.get(id);
             if (led == null) {
                 continue;
             }
-            var offset = group.offsets().get(id);
-            long next =
-                    firstUnread(
-                            offset == null
-                                    ? OptionalLong.empty()
-                                    : OptionalLong.of(offset.offset()),
-                            led);
+            long next = firstUnread(entry.getValue().offset(), led);
             if (next < led.endOffset()) {
                 places.add(new Place(id, next));
             }

@@ -211,4 +211,14 @@ class GroupFindingsTest {
         assertThat(Words.argument("billing-2")).isEqualTo("billing-2");
         assertThat(Words.argument("a; rm 'b'")).isEqualTo("'a; rm '\\''b'\\'''");
     }
+
+    @Test
+    void recordsInAPartitionWithoutACommitAreNoFinding() {
+        groups.join("t");
+        has("t", 0, 0, 800);
+
+        assertThat(only().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
+        assertThat(only().cause())
+                .endsWith("the lag is unknown in 2 partitions without a committed offset");
+    }
 }

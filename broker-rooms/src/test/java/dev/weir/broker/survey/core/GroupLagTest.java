@@ -77,14 +77,15 @@ class GroupLagTest {
     }
 
     @Test
-    void aPartitionWithoutACommitIsUnreadFromItsStart() {
+    void partitionWithoutACommitHasUnknownLag() {
         holds(0, 40, 50);
         subscribed.add(partition(0));
+        times.put(new Place(partition(0), 40), NOW_MS - 900_000);
 
-        var partition = lag().partitions().getFirst();
-
-        assertThat(partition.committed()).isEmpty();
-        assertThat(partition.unread()).hasValue(10);
+        assertThat(lag().partitions().getFirst().unread()).isEmpty();
+        assertThat(lag().unknownLagPartitions()).isEqualTo(1);
+        assertThat(lag().unread()).isZero();
+        assertThat(lag().behindMs()).isZero();
         assertThat(lag().lastCommitMs()).isEmpty();
     }
 
