@@ -27,7 +27,7 @@ import java.util.concurrent.Callable;
 @Command(
         name = "group",
         mixinStandardHelpOptions = true,
-        description = "Shows consumer groups, moves them to other offsets, forgets them.")
+        description = "Shows, configures and deletes consumer groups, and resets their offsets.")
 final class GroupCommand implements Callable<Integer>, Subcommand.Group {
 
     @Spec
@@ -40,6 +40,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("list", ListGroups::new),
                 new Subcommand("describe", Describe::new),
                 new Subcommand("reset", Reset::new),
+                new Subcommand("config", GroupConfigCommand::new),
                 new Subcommand("delete", Delete::new));
     }
 

@@ -283,4 +283,18 @@ class GroupCommandTest {
             return count;
         }
     }
+
+    @Test
+    void configSetsAndRemovesKeysOfAGroupThatDoesNotExist() {
+        var key = "consumer.session.timeout.ms";
+
+        var set = json("group", "config", "configured", "--config", key + "=10000");
+        var removed = json("group", "config", "configured", "--remove-config", key);
+
+        assertThat(set.getAsJsonObject("configs").get(key).getAsString()).isEqualTo("10000");
+        assertThat(removed.getAsJsonObject("configs").get(key).getAsString()).isEqualTo("45000");
+        assertThat(run("group", "config", "configured", "--config", key + "=2000")).isNotZero();
+        assertThat(err.toString())
+                .contains("must be greater than consumer.heartbeat.interval.ms (3000)");
+    }
 }

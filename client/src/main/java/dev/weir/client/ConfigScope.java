@@ -12,4 +12,7 @@ public sealed interface ConfigScope {
 
     /// One topic.
     record Topic(String name) implements ConfigScope {}
+
+    /// One consumer group, which need not exist.
+    record Group(String name) implements ConfigScope {}
 }

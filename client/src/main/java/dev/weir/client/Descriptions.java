@@ -50,6 +50,7 @@ final class Descriptions {
         return switch (scope) {
             case ConfigScope.Cluster() -> builder.setCluster(true).build();
             case ConfigScope.Broker(int nodeId) -> builder.setBroker(nodeId).build();
+            case ConfigScope.Group(String name) -> builder.setGroup(name).build();
             case ConfigScope.Topic(String name) -> builder.setTopic(name).build();
         };
     }

@@ -2,11 +2,15 @@
 package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestNode;
 import dev.weir.kafka.Api;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -16,6 +20,12 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -42,6 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
@@ -55,6 +66,7 @@ import java.util.stream.Stream;
 /// Offset and group requests whose expected responses are those of Apache Kafka 4.3.1.
 @Timeout(60)
 class KafkaGroupRequestsTest {
+    private static final String HEARTBEAT_INTERVAL = "consumer.heartbeat.interval.ms";
     private static final String TOPIC = "orders";
     private static final TopicPartition FIRST = new TopicPartition(TOPIC, 0);
 
@@ -327,5 +339,68 @@ class KafkaGroupRequestsTest {
     private static GroupListing empty(String name, GroupType type, String protocolType) {
         return new GroupListing(
                 group(name), Optional.of(type), protocolType, Optional.of(GroupState.EMPTY));
+    }
+
+    private static void set(ConfigResource group, String key, String value) throws Exception {
+        var operation = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(group, List.of(operation))).all().get();
+    }
+
+    private static Config configOf(ConfigResource group) throws Exception {
+        return admin.describeConfigs(List.of(group)).all().get().get(group);
+    }
+
+    @Test
+    void groupConfigurationIsDurableListedAndUsedByTheCoordinator() throws Exception {
+        var group = new ConfigResource(ConfigResource.Type.GROUP, group("configured"));
+        assertThat(configOf(group).entries()).hasSize(17).allMatch(ConfigEntry::isDefault);
+
+        set(group, HEARTBEAT_INTERVAL, "7000");
+        node.restart();
+        admin.listGroups().all().get();
+
+        assertThat(configOf(group).get(HEARTBEAT_INTERVAL))
+                .returns("7000", ConfigEntry::value)
+                .returns(ConfigEntry.ConfigType.INT, ConfigEntry::type)
+                .returns(ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG, ConfigEntry::source);
+        assertThat(admin.listConfigResources().all().get()).contains(group);
+        assertThat(join(group.name(), TOPIC).heartbeatIntervalMs()).isEqualTo(7_000);
+    }
+
+    @Test
+    void alterConfigsReplacesTheWholeGroupConfiguration() throws Exception {
+        var group = new ConfigResource(ConfigResource.Type.GROUP, group("replaced"));
+        set(group, HEARTBEAT_INTERVAL, "7000");
+        var resource =
+                new AlterConfigsResource()
+                        .setResourceType(group.type().id())
+                        .setResourceName(group.name());
+        resource.configs()
+                .add(new AlterableConfig().setName("share.auto.offset.reset").setValue("earliest"));
+        var request = new AlterConfigsRequestData();
+        request.resources().add(resource);
+
+        var response = ask(Api.ALTER_CONFIGS, 2, request, new AlterConfigsResponseData());
+
+        assertThat(response.responses().getFirst().errorCode()).isZero();
+        assertThat(configOf(group).entries())
+                .filteredOn(entry -> !entry.isDefault())
+                .extracting(ConfigEntry::name)
+                .containsExactly("share.auto.offset.reset");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "unknown,1",
+        "retention.ms,1",
+        "consumer.session.timeout.ms,x",
+        "consumer.session.timeout.ms,0",
+        "consumer.heartbeat.interval.ms,45000"
+    })
+    void invalidGroupConfigurationIsRejected(String key, String value) {
+        var group = new ConfigResource(ConfigResource.Type.GROUP, group("invalid"));
+
+        assertThatThrownBy(() -> set(group, key, value))
+                .hasCauseInstanceOf(InvalidConfigurationException.class);
     }
 }

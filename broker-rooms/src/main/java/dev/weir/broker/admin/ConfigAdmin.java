@@ -13,6 +13,7 @@ import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.name.GroupName;
 
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,9 @@ public final class ConfigAdmin {
         record Broker(int nodeId) implements Scope {}
 
         record Topic(TopicKey key) implements Scope {}
+
+        /// A consumer group, which need not exist.
+        record Group(String name) implements Scope {}
     }
 
     /// A configuration as it counts.
@@ -65,6 +69,10 @@ public final class ConfigAdmin {
                         access.requireCluster(caller, Operation.DESCRIBE);
                         requireBroker(image, nodeId);
                         yield configs.ofBroker(image, nodeId);
+                    }
+                    case Scope.Group(var name) -> {
+                        requireGroup(name, caller, Operation.DESCRIBE);
+                        yield configs.ofGroup(image, name);
                     }
                     case Scope.Topic(var key) ->
                             configs.ofTopic(
@@ -106,10 +114,22 @@ public final class ConfigAdmin {
                 requireBroker(image, nodeId);
                 yield new ConfigScope.Broker(nodeId);
             }
+            case Scope.Group(var name) -> {
+                requireGroup(name, caller, Operation.ALTER);
+                yield new ConfigScope.Group(name);
+            }
             case Scope.Topic(var key) ->
                     new ConfigScope.Topic(
                             access.topic(image, key, caller, Operation.ALTER).topicId());
         };
+    }
+
+    private void requireGroup(String name, Caller caller, Operation operation) {
+        var problem = GroupName.problem(name);
+        if (problem.isPresent()) {
+            throw new ApiException(ApiError.badField("group", problem.get()));
+        }
+        access.requireGroup(caller, operation, name);
     }
 
     private static void requireBroker(ClusterImage image, int nodeId) {

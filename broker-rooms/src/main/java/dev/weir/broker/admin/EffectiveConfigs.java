@@ -9,6 +9,7 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.ConfigResolver.Resolved;
 import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
@@ -98,6 +99,14 @@ public record EffectiveConfigs(BrokerConfig config) {
         var policy =
                 resolver(image).forTopic(ConfigKeys.CLEANUP_POLICY, topic.topicId(), 1).value();
         return !policy.equals(ConfigKeys.COMPACT);
+    }
+
+    /// Returns every key of a consumer group.
+    List<ConfigValue> ofGroup(ClusterImage image, String group) {
+        var resolver = resolver(image);
+        return GroupConfigKeys.all().stream()
+                .map(key -> value(key, resolver.forGroup(key, group)))
+                .toList();
     }
 
     /// Every key that the cluster can set for all.

@@ -8,15 +8,12 @@ import dev.weir.broker.error.OneLine;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupRefusal;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.name.GroupName;
 
 /// Words refusals that are about groups, and refuses what no group can have.
 public final class GroupErrors {
 
     private static final int NAME_LENGTH_MAX = 255;
-
-    /// The name is repeated in every record of the group, so a long one multiplies the size of a
-    /// commit of many partitions.
-    private static final int GROUP_NAME_LENGTH_MAX = 1_024;
 
     /// Characters beside a committed offset.
     public static final int METADATA_LENGTH_MAX = 4_096;
@@ -27,20 +24,9 @@ public final class GroupErrors {
     ///
     /// @throws ApiException `INVALID_REQUEST`
     public static void requireName(String name) {
-        boolean isValid =
-                !name.isEmpty()
-                        && name.length() <= GROUP_NAME_LENGTH_MAX
-                        && name.chars()
-                                .noneMatch(
-                                        c -> Character.isISOControl(c) && "\t\n\r".indexOf(c) < 0);
-        if (!isValid) {
-            throw new ApiException(
-                    ApiError.badField(
-                            "group",
-                            "must have 1 to "
-                                    + GROUP_NAME_LENGTH_MAX
-                                    + " characters, and no control characters except tabs and line"
-                                    + " breaks"));
+        var problem = GroupName.problem(name);
+        if (problem.isPresent()) {
+            throw new ApiException(ApiError.badField("group", problem.get()));
         }
     }
 

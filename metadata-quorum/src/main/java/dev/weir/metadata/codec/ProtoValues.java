@@ -237,6 +237,7 @@ public final class ProtoValues {
         return switch (scope) {
             case ConfigScope.Cluster _ -> proto.setCluster(true).build();
             case ConfigScope.Broker(var nodeId) -> proto.setBroker(nodeId).build();
+            case ConfigScope.Group(var name) -> proto.setGroup(name).build();
             case ConfigScope.Topic(var topicId) -> proto.setTopicId(bytes(topicId)).build();
         };
     }
@@ -247,6 +248,7 @@ public final class ProtoValues {
             case CLUSTER -> new ConfigScope.Cluster();
             case BROKER -> new ConfigScope.Broker(proto.getBroker());
             case TOPIC_ID -> new ConfigScope.Topic(id(proto.getTopicId()));
+            case GROUP -> new ConfigScope.Group(proto.getGroup());
             case SCOPE_NOT_SET -> throw new MalformedMetadataException("a value without a scope");
         };
     }

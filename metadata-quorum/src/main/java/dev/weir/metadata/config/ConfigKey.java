@@ -29,6 +29,8 @@ public record ConfigKey(
     public enum Level {
         /// For one topic.
         TOPIC,
+        /// For one consumer group.
+        GROUP,
         /// For one broker.
         BROKER,
         /// For the whole cluster.

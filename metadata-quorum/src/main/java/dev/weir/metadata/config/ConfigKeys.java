@@ -342,6 +342,7 @@ public final class ConfigKeys {
                     case ConfigScope.Cluster _ -> ConfigKey.Level.CLUSTER;
                     case ConfigScope.Broker _ -> ConfigKey.Level.BROKER;
                     case ConfigScope.Topic _ -> ConfigKey.Level.TOPIC;
+                    case ConfigScope.Group _ -> ConfigKey.Level.GROUP;
                 };
         return problem(level, key, value);
     }
@@ -350,7 +351,7 @@ public final class ConfigKeys {
     ///
     /// @return one sentence; empty if it can
     public static Optional<String> problem(ConfigKey.Level level, String key, String value) {
-        var found = key(key);
+        var found = key(key).or(() -> GroupConfigKeys.key(key));
         if (found.isEmpty()) {
             var near = NearestName.of(key, BY_NAME.keySet());
             return Optional.of(
@@ -370,6 +371,7 @@ public final class ConfigKeys {
     private static String word(ConfigKey.Level level) {
         return switch (level) {
             case TOPIC -> "topic";
+            case GROUP -> "group";
             case BROKER -> "broker";
             case CLUSTER -> "cluster";
             case FILE -> "configuration file";

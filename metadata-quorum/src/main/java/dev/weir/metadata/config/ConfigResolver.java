@@ -20,6 +20,8 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
     public enum Source {
         /// Set for the topic.
         TOPIC,
+        /// Set for the consumer group.
+        GROUP,
         /// Set for the broker.
         BROKER,
         /// Set for the cluster.
@@ -79,6 +81,12 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
                                                                 replicationFactor))
                                                 : key.defaultText(),
                                         Source.DEFAULT));
+    }
+
+    /// Returns a group's own value of one of the [GroupConfigKeys], or else the default.
+    public Resolved forGroup(ConfigKey key, String group) {
+        return own(new ConfigScope.Group(group), key, Source.GROUP)
+                .orElseGet(() -> new Resolved(key.defaultText(), Source.DEFAULT));
     }
 
     /// The value that counts for this broker where no topic says otherwise.

@@ -6,6 +6,7 @@ import dev.weir.metadata.name.ConfigScope;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -51,5 +52,12 @@ public record ConfigsImage(PSortedMap<ConfigScope, PSortedMap<String, String>> b
     /// The value that `scope` itself sets for `key`.
     public Optional<String> own(ConfigScope scope, String key) {
         return Optional.ofNullable(of(scope).get(key));
+    }
+
+    /// Returns the names of the groups that have values of their own, sorted.
+    public List<String> groups() {
+        return byScope.tailMap(new ConfigScope.Group("")).keySet().stream()
+                .map(scope -> ((ConfigScope.Group) scope).name())
+                .toList();
     }
 }

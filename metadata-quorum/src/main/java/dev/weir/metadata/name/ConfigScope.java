@@ -4,7 +4,8 @@ package dev.weir.metadata.name;
 import java.util.Comparator;
 import java.util.UUID;
 
-/// What a configuration value is for. Ordered: cluster, brokers by id, topics by id.
+/// What a configuration value is for. Ordered: cluster, brokers by id, topics by id, groups by
+/// name.
 public sealed interface ConfigScope extends Comparable<ConfigScope> {
 
     /// The default of every broker and topic that does not say otherwise.
@@ -20,6 +21,11 @@ public sealed interface ConfigScope extends Comparable<ConfigScope> {
     /// @param topicId the topic's id
     record Topic(UUID topicId) implements ConfigScope {}
 
+    /// One consumer group, which need not exist.
+    ///
+    /// @param name the group's name
+    record Group(String name) implements ConfigScope {}
+
     @Override
     default int compareTo(ConfigScope other) {
         return Order.SCOPES.compare(this, other);
@@ -31,7 +37,8 @@ public sealed interface ConfigScope extends Comparable<ConfigScope> {
         private static final Comparator<ConfigScope> SCOPES =
                 Comparator.comparingInt(Order::rank)
                         .thenComparingInt(Order::nodeId)
-                        .thenComparing(Order::topicId);
+                        .thenComparing(Order::topicId)
+                        .thenComparing(Order::group);
         private static final UUID NONE = new UUID(0, 0);
 
         private Order() {}
@@ -41,11 +48,16 @@ public sealed interface ConfigScope extends Comparable<ConfigScope> {
                 case Cluster _ -> 0;
                 case Broker _ -> 1;
                 case Topic _ -> 2;
+                case Group _ -> 3;
             };
         }
 
         private static int nodeId(ConfigScope scope) {
             return scope instanceof Broker(var nodeId) ? nodeId : 0;
+        }
+
+        private static String group(ConfigScope scope) {
+            return scope instanceof Group(var name) ? name : "";
         }
 
         private static UUID topicId(ConfigScope scope) {

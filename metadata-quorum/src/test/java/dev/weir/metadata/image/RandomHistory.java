@@ -100,7 +100,11 @@ final class RandomHistory {
     }
 
     private ConfigScope scope() {
-        return random.nextBoolean() ? new ConfigScope.Cluster() : new ConfigScope.Broker(2);
+        return switch (random.nextInt(3)) {
+            case 0 -> new ConfigScope.Cluster();
+            case 1 -> new ConfigScope.Broker(2);
+            default -> new ConfigScope.Group("g" + random.nextInt(2));
+        };
     }
 
     private List<MetadataRecord> createTopic() {

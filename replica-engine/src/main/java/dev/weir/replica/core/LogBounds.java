@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-
 /// What can be read of a partition.
 ///
 /// @param logStartOffset inclusive

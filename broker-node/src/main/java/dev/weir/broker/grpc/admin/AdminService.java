@@ -403,9 +403,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             case CLUSTER -> new Scope.Cluster();
             case BROKER -> new Scope.Broker(scope.getBroker());
             case TOPIC -> new Scope.Topic(new TopicKey.ByName(scope.getTopic()));
+            case GROUP -> new Scope.Group(scope.getGroup());
             case SCOPE_NOT_SET ->
                     throw new ApiException(
-                            ApiError.badField("scope", "must be cluster, broker or topic"));
+                            ApiError.badField("scope", "must be cluster, broker, topic or group"));
         };
     }
 }

@@ -32,6 +32,7 @@ final class ConfigViews {
     static ConfigSource source(ConfigResolver.Source source) {
         return switch (source) {
             case TOPIC -> ConfigSource.CONFIG_SOURCE_TOPIC;
+            case GROUP -> ConfigSource.CONFIG_SOURCE_GROUP;
             case BROKER -> ConfigSource.CONFIG_SOURCE_BROKER;
             case CLUSTER -> ConfigSource.CONFIG_SOURCE_CLUSTER;
             case FILE -> ConfigSource.CONFIG_SOURCE_FILE;

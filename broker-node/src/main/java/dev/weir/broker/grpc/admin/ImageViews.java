@@ -148,6 +148,7 @@ public final class ImageViews {
         return switch (scope) {
             case ConfigScope.Cluster() -> "cluster";
             case ConfigScope.Broker(var nodeId) -> "broker/" + nodeId;
+            case ConfigScope.Group(var name) -> "group/" + name;
             case ConfigScope.Topic(var id) ->
                     "topic/" + image.topics().topic(id).map(TopicImage::name).orElse("" + id);
         };

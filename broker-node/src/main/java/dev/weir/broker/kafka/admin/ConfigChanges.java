@@ -11,6 +11,7 @@ import dev.weir.broker.kafka.NodeView;
 import dev.weir.broker.security.Caller;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.config.GroupConfigKeys;
 
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,7 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
         var own =
                 switch (scope) {
                     case Scope.Topic _ -> Source.TOPIC;
+                    case Scope.Group _ -> Source.GROUP;
                     case Scope.Broker _ -> Source.BROKER;
                     case Scope.Cluster _ -> Source.CLUSTER;
                 };
@@ -103,6 +105,7 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
             case ConfigTarget.TOPIC -> ConfigKeys.key(name).isEmpty();
             case ConfigTarget.BROKER ->
                     isReadOnly(name) || ConfigKeys.key(key(target, name)).isEmpty();
+            case ConfigTarget.GROUP -> GroupConfigKeys.key(name).isEmpty();
             default -> false;
         };
     }
@@ -123,7 +126,7 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
 
     /// Weir's name of the key.
     private static String key(ConfigTarget target, String name) {
-        if (target.type() == ConfigTarget.TOPIC) {
+        if (target.type() != ConfigTarget.BROKER) {
             return name;
         }
         if (isReadOnly(name)) {

@@ -15,6 +15,7 @@ final class ConfigSources {
             case CLUSTER -> 3;
             case FILE -> 4;
             case DEFAULT -> 5;
+            case GROUP -> 8;
         };
     }
 }

@@ -10,23 +10,22 @@ import dev.weir.broker.security.TopicKey;
 /// Whose configuration a request is about, in Kafka's words.
 ///
 /// @param type Kafka's number of the kind
-/// @param name a topic's, or a broker's number; no name: all brokers
+/// @param name a topic's or a group's, or a broker's number; no name: all brokers
 record ConfigTarget(byte type, String name) {
 
     static final byte TOPIC = 2;
     static final byte BROKER = 4;
+    static final byte GROUP = 32;
 
     /// @throws ApiException if there is no such thing to configure
     Scope scope(NodeView node) {
         return switch (type) {
             case TOPIC -> new Scope.Topic(new TopicKey.ByName(name));
             case BROKER -> name.isEmpty() ? new Scope.Cluster() : new Scope.Broker(broker(node));
+            case GROUP -> new Scope.Group(name);
             default ->
                     throw new ApiException(
-                            ApiError.badField(
-                                    "resource type",
-                                    "must be topic or broker: groups and clients have no settings"
-                                            + " of their own here"));
+                            ApiError.badField("resource type", "must be topic, broker or group"));
         };
     }
 

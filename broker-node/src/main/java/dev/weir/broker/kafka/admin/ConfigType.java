@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.GroupConfigKeys;
 
 /// What values a setting has, in Kafka's numbers.
 enum ConfigType {
@@ -26,12 +27,13 @@ enum ConfigType {
         return (byte) number;
     }
 
-    /// The type of a topic's key.
+    /// The type of a topic's or a group's key.
     static ConfigType ofTopicKey(String name) {
         if (isList(name)) {
             return LIST;
         }
         return ConfigKeys.key(name)
+                .or(() -> GroupConfigKeys.key(name))
                 .map(
                         key ->
                                 switch (key.type()) {

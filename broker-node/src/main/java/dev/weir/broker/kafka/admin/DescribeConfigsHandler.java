@@ -60,7 +60,12 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
             DescribeConfigsResource resource, DescribeConfigsRequestData request, Call call) {
         var target = new ConfigTarget(resource.resourceType(), resource.resourceName());
         var values = configs.describe(target.scope(node), call.caller()).values();
-        var shown = target.type() == ConfigTarget.TOPIC ? ofTopic(values) : ofBroker(values);
+        var shown =
+                switch (target.type()) {
+                    case ConfigTarget.TOPIC -> ofTopic(values);
+                    case ConfigTarget.GROUP -> ofGroup(values);
+                    default -> ofBroker(values);
+                };
         if (target.type() == ConfigTarget.BROKER && target.name().isEmpty()) {
             // The default broker resource has only the values that were set on it.
             shown.removeIf(entry -> entry.configSource() != ConfigSources.of(Source.CLUSTER));
@@ -78,6 +83,15 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
             }
         }
         return result(resource).setConfigs(shown);
+    }
+
+    private static List<DescribeConfigsResourceResult> ofGroup(List<ConfigValue> values) {
+        var entries = new ArrayList<DescribeConfigsResourceResult>();
+        for (var value : values) {
+            var name = value.name();
+            entries.add(entry(name, ConfigType.ofTopicKey(name), value, "group." + name));
+        }
+        return entries;
     }
 
     private static List<DescribeConfigsResourceResult> ofTopic(List<ConfigValue> values) {
@@ -161,7 +175,10 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
         var synonyms = new ArrayList<DescribeConfigsSynonym>();
         synonyms.add(
                 new DescribeConfigsSynonym()
-                        .setName(value.source() == Source.TOPIC ? name : general)
+                        .setName(
+                                value.source() == Source.TOPIC || value.source() == Source.GROUP
+                                        ? name
+                                        : general)
                         .setValue(value.value())
                         .setSource(ConfigSources.of(value.source())));
         if (value.source() != Source.DEFAULT) {

@@ -16,16 +16,20 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What has a configuration: topics and brokers. Kafka has settings of groups, loggers and clients'
-/// metrics too; here there are none.
+/// Lists topics, brokers, and the groups that have a configuration of their own (KIP-1142). There
+/// are no logger or client metrics resources.
 public final class ListConfigResourcesHandler implements Handler<ListConfigResourcesRequestData> {
 
     private static final byte LOGGER = 8;
     private static final byte CLIENT_METRICS = 16;
-    private static final byte GROUP = 32;
 
     private static final List<Byte> KNOWN =
-            List.of(ConfigTarget.TOPIC, ConfigTarget.BROKER, LOGGER, CLIENT_METRICS, GROUP);
+            List.of(
+                    ConfigTarget.TOPIC,
+                    ConfigTarget.BROKER,
+                    LOGGER,
+                    CLIENT_METRICS,
+                    ConfigTarget.GROUP);
 
     private final NodeView node;
     private final Access access;
@@ -58,6 +62,12 @@ public final class ListConfigResourcesHandler implements Handler<ListConfigResou
         if (asked.isEmpty() || asked.contains(ConfigTarget.BROKER)) {
             var ids = node.brokers().stream().map(Broker::id).map(String::valueOf);
             add(response, ConfigTarget.BROKER, ids);
+        }
+        if (asked.isEmpty() || asked.contains(ConfigTarget.GROUP)) {
+            var names =
+                    node.image().configs().groups().stream()
+                            .filter(name -> access.mayDescribeGroup(call.caller(), name));
+            add(response, ConfigTarget.GROUP, names);
         }
         call.answer(response);
     }

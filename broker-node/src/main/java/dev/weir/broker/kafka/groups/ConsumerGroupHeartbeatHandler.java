@@ -39,10 +39,7 @@ public final class ConsumerGroupHeartbeatHandler
 
     private static final int REBALANCE_MS = 60_000;
 
-    /// How soon a member asks again.
-    private static final int AGAIN_MS = 3_000;
-
-    /// The same while partitions are on their way to it.
+    /// The longest heartbeat interval of a member that is waiting for partitions.
     private static final int SOON_MS = 500;
 
     private final Memberships groups;
@@ -186,7 +183,10 @@ public final class ConsumerGroupHeartbeatHandler
         return new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(answer.memberId())
                 .setMemberEpoch(Math.toIntExact(answer.epoch()))
-                .setHeartbeatIntervalMs(answer.isAwaited() ? SOON_MS : AGAIN_MS)
+                .setHeartbeatIntervalMs(
+                        answer.isAwaited()
+                                ? Math.min(SOON_MS, answer.heartbeatIntervalMs())
+                                : answer.heartbeatIntervalMs())
                 .setAssignment(
                         answer.partitions()
                                 .map(ConsumerGroupHeartbeatHandler::assignment)

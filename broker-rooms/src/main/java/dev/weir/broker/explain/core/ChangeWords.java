@@ -151,6 +151,7 @@ public record ChangeWords(String text, String detail, List<String> topics, List<
         return switch (scope) {
             case ConfigScope.Cluster() -> " of the cluster";
             case ConfigScope.Broker(int node) -> " of node " + node;
+            case ConfigScope.Group(var name) -> " of group " + Words.argument(name);
             case ConfigScope.Topic(var id) ->
                     name(id, change)
                             .map(

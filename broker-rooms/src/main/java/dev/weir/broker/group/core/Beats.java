@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.Supplier;
 
 /// Handles the members that send heartbeats instead of holding a stream (KIP-848).
 ///
@@ -26,7 +27,7 @@ import java.util.function.BiPredicate;
 final class Beats {
 
     private final String group;
-    private final GroupSettings settings;
+    private final Supplier<GroupConfig> config;
     private final GroupContents contents;
     private final Presences presences;
     private final Reconciliation reconciliation;
@@ -36,12 +37,12 @@ final class Beats {
 
     Beats(
             String group,
-            GroupSettings settings,
+            Supplier<GroupConfig> config,
             GroupContents contents,
             Presences presences,
             Reconciliation reconciliation) {
         this.group = group;
-        this.settings = settings;
+        this.config = config;
         this.contents = contents;
         this.presences = presences;
         this.reconciliation = reconciliation;
@@ -62,10 +63,10 @@ final class Beats {
     void expect(MemberState member, long nowMs) {
         var presence = presences.of(member.memberId());
         if (member.client().isSuspended()) {
-            presence.away(nowMs + settings.beatSessionMs());
+            presence.away(nowMs + config.get().sessionTimeoutMs());
         } else {
             presences.beat(member.memberId());
-            presence.silentUntil(nowMs + settings.beatSessionMs());
+            presence.silentUntil(nowMs + config.get().sessionTimeoutMs());
         }
     }
 
@@ -73,7 +74,7 @@ final class Beats {
     /// that the next coordinator also admits a new process with the member's instance id.
     void suspend(MemberState member, long nowMs, GroupTurn turn) {
         turn.write(new GroupRecord.MemberSaved(group, member.suspended(true)), contents);
-        presences.of(member.memberId()).away(nowMs + settings.beatSessionMs());
+        presences.of(member.memberId()).away(nowMs + config.get().sessionTimeoutMs());
         reconciliation.due();
     }
 
@@ -163,7 +164,7 @@ final class Beats {
     /// The member's silence counts from when it has its answer.
     void isAlive(String memberId, GroupTurn turn) {
         var presence = presences.of(memberId);
-        turn.whenSaid(nowMs -> presence.silentUntil(nowMs + settings.beatSessionMs()));
+        turn.whenSaid(nowMs -> presence.silentUntil(nowMs + config.get().sessionTimeoutMs()));
     }
 
     /// Answers who waits.
@@ -193,7 +194,7 @@ final class Beats {
         if (isUpToDate && beat.owned().isEmpty() && reports.requestsReport(current)) {
             return new GroupEffect.OwnershipRequested(beat.call());
         }
-        long limitMs = nowMs + settings.beatSessionMs();
+        long limitMs = nowMs + config.get().sessionTimeoutMs();
         var member =
                 isUpToDate || beat.epoch() == 0
                         ? reconciliation
@@ -213,6 +214,7 @@ final class Beats {
                 member.memberId(),
                 member.epoch(),
                 reconciliation.isAwaited(member),
+                config.get().heartbeatIntervalMs(),
                 isNews ? Optional.of(reconciliation.given(member, image)) : Optional.empty());
     }
 }

@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /// Members to whom the cluster assigns: who they are and who reads what (the model of KIP-848).
 ///
@@ -40,13 +41,17 @@ final class ConsumerGroup {
     private final FirstSights sights;
     private final Beats beats;
 
-    ConsumerGroup(String name, GroupSettings settings, GroupContents contents) {
+    ConsumerGroup(
+            String name,
+            GroupSettings settings,
+            Supplier<GroupConfig> config,
+            GroupContents contents) {
         this.name = name;
         this.settings = settings;
         this.contents = contents;
-        this.reconciliation = new Reconciliation(name, contents);
+        this.reconciliation = new Reconciliation(name, config, contents);
         this.sights = new FirstSights(name, contents);
-        this.beats = new Beats(name, settings, contents, presences, reconciliation);
+        this.beats = new Beats(name, config, contents, presences, reconciliation);
     }
 
     /// Begins to coordinate after a replay: everybody has the time of a session to come back.
@@ -381,9 +386,9 @@ final class ConsumerGroup {
         }
     }
 
-    /// When [#expire] next finds a member to remove, monotonic; [Long#MAX_VALUE] if none.
+    /// When a member expires or a postponed assignment is due, monotonic; [Long#MAX_VALUE] if none.
     long deadlineMs() {
-        return presences.deadlineMs();
+        return Math.min(presences.deadlineMs(), reconciliation.deadlineMs());
     }
 
     /// Tells members what they may read, where that has changed.
@@ -392,7 +397,7 @@ final class ConsumerGroup {
     ///   is deleted
     void settle(ClusterImage image, GroupTime time, GroupTurn turn) {
         sights.look(image, turn);
-        reconciliation.updateTarget(image);
+        reconciliation.updateTarget(image, time.nowMs());
         beats.releaseUnread(image, turn);
         if (reconciliation.isDue()) {
             forgetDeletedTopics(image, turn);

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /// One group, and how far it got. Its members are those to whom the cluster assigns
 /// ([ConsumerGroup]), or those that share work by themselves ([ClassicGroup]); never both at once.
@@ -34,10 +35,11 @@ final class Group {
     private final ConsumerGroup consumers;
     private final ClassicGroup classic;
 
-    Group(String name, GroupSettings settings) {
+    /// @param config supplies the group's current configuration
+    Group(String name, GroupSettings settings, Supplier<GroupConfig> config) {
         this.name = name;
         this.settings = settings;
-        this.consumers = new ConsumerGroup(name, settings, contents);
+        this.consumers = new ConsumerGroup(name, settings, config, contents);
         this.classic = new ClassicGroup(settings.classic());
     }
 

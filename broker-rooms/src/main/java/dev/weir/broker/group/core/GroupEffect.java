@@ -54,12 +54,14 @@ public sealed interface GroupEffect {
     ///
     /// @param epoch of its assignment
     /// @param isAwaited whether partitions are on their way to it
+    /// @param heartbeatIntervalMs as configured for the group
     /// @param partitions all that it may read from now on; empty if it knows
     record BeatAnswered(
             long to,
             String memberId,
             long epoch,
             boolean isAwaited,
+            int heartbeatIntervalMs,
             Optional<List<Given>> partitions)
             implements Answer {}
 

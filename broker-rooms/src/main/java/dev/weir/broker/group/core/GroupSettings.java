@@ -2,6 +2,7 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicSettings;
+import dev.weir.metadata.config.GroupConfigKeys;
 
 /// Times and bounds of groups.
 ///
@@ -10,7 +11,8 @@ import dev.weir.broker.group.classic.core.ClassicSettings;
 /// @param reconnectMs how long another member's partitions wait after its stream broke
 /// @param membersMax members of a group
 /// @param offsetsRetentionMs how long offsets outlive the last member and the last commit
-/// @param beatSessionMs how long a member without a stream may be silent
+/// @param beatSessionMs how long a member without a stream may be silent, unless its group
+///   configures another timeout
 /// @param gatheringMs how long an empty classic group waits for others after each that comes
 /// @param openIdMs how long a classic group waits for a new member that was given its id
 public record GroupSettings(
@@ -23,7 +25,8 @@ public record GroupSettings(
         int openIdMs) {
 
     /// The default session timeout of members that use Kafka's consumer protocol (KIP-848).
-    public static final long BEAT_SESSION_MS = 45_000;
+    public static final long BEAT_SESSION_MS =
+            Long.parseLong(GroupConfigKeys.SESSION_TIMEOUT_MS.defaultText());
 
     /// The default delay of an empty classic group's first rebalance.
     public static final int GATHERING_MS = 500;

@@ -3,6 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ConfigsImage;
 
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ public final class GroupShard {
     private final GroupSettings settings;
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private ClusterImage image = ClusterImage.EMPTY;
+    private ConfigsImage configs = ConfigsImage.EMPTY;
 
     /// Being appended. **Invariant:** at most one at a time.
     private @Nullable GroupTurn underWay;
@@ -68,6 +70,7 @@ public final class GroupShard {
     ///
     /// @param current at least as new as the metadata offset of every record
     public Output begin(ClusterImage current, GroupTime time) {
+        configs = current.configs();
         groups.values().removeIf(group -> group.isVoid());
         groups.values().forEach(group -> group.begin(time));
         return topicsChanged(current, time);
@@ -97,6 +100,7 @@ public final class GroupShard {
             groups.values().forEach(group -> group.nodesChanged(processes, time));
         }
         image = current;
+        configs = current.configs();
         if (isNews) {
             groups.values().forEach(Group::topicsChanged);
             unsettled.addAll(groups.keySet());
@@ -130,7 +134,9 @@ public final class GroupShard {
     }
 
     private Group group(String name) {
-        return groups.computeIfAbsent(name, _ -> new Group(name, settings));
+        return groups.computeIfAbsent(
+                name,
+                _ -> new Group(name, settings, () -> GroupConfig.of(name, configs, settings)));
     }
 
     private Output flow(GroupTime time) {

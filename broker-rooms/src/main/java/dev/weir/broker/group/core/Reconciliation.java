@@ -14,17 +14,23 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /// Brings what members may read closer to what they should, one step for each acknowledgement.
 final class Reconciliation {
 
     private final String group;
+    private final Supplier<GroupConfig> config;
     private final GroupContents contents;
     private Map<String, SortedSet<TopicPartition>> target = Map.of();
     private boolean isTargetStale = true;
     private boolean isDue = true;
 
-    Reconciliation(String group, GroupContents contents) {
+    /// The earliest time of the next target assignment, monotonic; empty if there is no limit.
+    private OptionalLong nextTargetMs = OptionalLong.empty();
+
+    Reconciliation(String group, Supplier<GroupConfig> config, GroupContents contents) {
+        this.config = config;
         this.group = group;
         this.contents = contents;
     }
@@ -52,12 +58,22 @@ final class Reconciliation {
         return subscribed;
     }
 
-    /// Computes the target assignment if members, subscriptions or topics have changed.
-    void updateTarget(ClusterImage image) {
-        if (isTargetStale) {
+    /// Computes the target assignment if members, subscriptions or topics have changed, at most
+    /// once per `consumer.assignment.interval.ms`.
+    void updateTarget(ClusterImage image, long nowMs) {
+        if (isTargetStale && nowMs >= nextTargetMs.orElse(nowMs)) {
             target = Assignments.of(image, contents.members());
             isTargetStale = false;
+            isDue = true;
+            int intervalMs = config.get().assignmentIntervalMs();
+            boolean isLimited = intervalMs > 0 && !contents.members().isEmpty();
+            nextTargetMs = isLimited ? OptionalLong.of(nowMs + intervalMs) : OptionalLong.empty();
         }
+    }
+
+    /// Returns when a postponed target assignment is due, monotonic; [Presence#NEVER] if none is.
+    long deadlineMs() {
+        return isTargetStale ? nextTargetMs.orElse(Presence.NEVER) : Presence.NEVER;
     }
 
     /// Assigns free partitions to the members with a stream, and revokes those that the target
@@ -107,14 +123,19 @@ final class Reconciliation {
         return isSame ? Optional.empty() : Optional.of(member.with(epoch, grants));
     }
 
-    /// The member's target assignment.
+    /// The member's target assignment. A member that joined after it was computed keeps what it
+    /// has.
     SortedSet<TopicPartition> should(MemberState member) {
-        return target.getOrDefault(member.memberId(), Collections.emptySortedSet());
+        var should = target.get(member.memberId());
+        if (should != null) {
+            return should;
+        }
+        return isTargetStale ? member.assigned() : Collections.emptySortedSet();
     }
 
     /// Whether partitions are on their way to a member.
     boolean isAwaited(MemberState member) {
-        return !member.assigned().containsAll(should(member));
+        return isTargetStale || !member.assigned().containsAll(should(member));
     }
 
     private GroupEffect assignment(MemberState member, long stream, ClusterImage image) {

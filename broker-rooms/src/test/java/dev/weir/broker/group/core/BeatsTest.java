@@ -292,4 +292,32 @@ class BeatsTest {
 
         assertThat(partitions(groups.beat("b", "one", 0, List.of(), "t"))).hasSize(2);
     }
+
+    @Test
+    void configuredSessionTimeoutAppliesAlsoAfterAFailover() {
+        groups.createTopic("t", 1);
+        groups.configure("consumer.session.timeout.ms", 6_000);
+        groups.beat("a", 0, List.of(), "t");
+        assertThat(groups.shard.deadlineMs()).isEqualTo(groups.nowMs + 6_000);
+
+        groups.failOver();
+        groups.pass(5_999);
+        assertThat(groups.snapshot().members()).hasSize(1);
+        groups.pass(1);
+        assertThat(groups.snapshot().members()).isEmpty();
+    }
+
+    @Test
+    void assignmentIntervalPostponesTheNextTargetAssignment() {
+        groups.createTopic("t", 2);
+        groups.configure("consumer.assignment.interval.ms", 2_000);
+        groups.beat("a", 0, List.of(), "t");
+        groups.beat("b", 0, List.of(), "t");
+        assertThat(groups.shard.deadlineMs()).isEqualTo(groups.nowMs + 2_000);
+
+        groups.pass(1_999);
+        assertThat(answered(groups.beat("a", 1, List.of(T0, T1), "t")).partitions()).isEmpty();
+        groups.pass(1);
+        assertThat(partitions(groups.beat("a", 1, null, "t"))).containsExactly(T0);
+    }
 }

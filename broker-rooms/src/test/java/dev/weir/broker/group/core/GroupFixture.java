@@ -3,12 +3,14 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -66,6 +68,18 @@ public final class GroupFixture {
             records.add(new PartitionCreated(id, partition, onNode(1)));
         }
         image = image.with(records);
+        take(shard.topicsChanged(image, time()));
+    }
+
+    /// Sets a configuration key of the group.
+    void configure(String key, int value) {
+        image =
+                image.with(
+                        List.of(
+                                new ConfigSet(
+                                        new ConfigScope.Group(GROUP),
+                                        key,
+                                        Integer.toString(value))));
         take(shard.topicsChanged(image, time()));
     }
 

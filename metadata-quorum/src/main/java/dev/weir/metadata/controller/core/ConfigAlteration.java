@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
@@ -53,6 +54,9 @@ final class ConfigAlteration {
             return unknown.get();
         }
         var problem = problem(scope, command.changes(), context);
+        if (problem.isEmpty() && scope instanceof ConfigScope.Group group) {
+            problem = GroupConfigKeys.conflict(context.image().configs(), group, command.changes());
+        }
         if (problem.isPresent()) {
             return Decision.refuse(Code.INVALID_CONFIG, problem.get());
         }
@@ -63,7 +67,7 @@ final class ConfigAlteration {
 
     private static Optional<Decision> unknown(ConfigScope scope, ClusterImage image) {
         return switch (scope) {
-            case ConfigScope.Cluster _ -> Optional.empty();
+            case ConfigScope.Cluster _, ConfigScope.Group _ -> Optional.empty();
             case ConfigScope.Broker(var nodeId) ->
                     image.brokers().broker(nodeId).isPresent()
                             ? Optional.empty()
@@ -100,7 +104,7 @@ final class ConfigAlteration {
             return context.configRules().problem(scope, key, change.getValue().get());
         }
         var isKnown =
-                ConfigKeys.key(key).isPresent()
+                ConfigKeys.key(key).or(() -> GroupConfigKeys.key(key)).isPresent()
                         || context.image().configs().own(scope, key).isPresent();
         return isKnown
                 ? Optional.empty()
@@ -136,7 +140,7 @@ final class ConfigAlteration {
         return switch (scope) {
             case ConfigScope.Cluster _ -> true;
             case ConfigScope.Topic(var topicId) -> topic.topicId().equals(topicId);
-            case ConfigScope.Broker _ -> false;
+            case ConfigScope.Broker _, ConfigScope.Group _ -> false;
         };
     }
 

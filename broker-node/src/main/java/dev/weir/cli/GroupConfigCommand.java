@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.client.ConfigScope;
+import dev.weir.client.WeirClient;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// `weir group config`: shows and changes the configuration of a consumer group.
+@Command(
+        name = "config",
+        description = "Shows a group's configuration, after applying any changes atomically.",
+        footer = {
+            "",
+            "Examples:",
+            "  weir group config billing",
+            "  weir group config billing --config consumer.session.timeout.ms=10000",
+            "  weir group config billing --remove-config consumer.session.timeout.ms"
+        })
+final class GroupConfigCommand extends ClientCommand {
+    @Parameters(paramLabel = "GROUP", description = "The group's name. The group need not exist.")
+    private String group = "";
+
+    @Option(
+            names = "--config",
+            paramLabel = "KEY=VALUE",
+            description = "Sets a key. See docs/groups.md.")
+    private Map<String, String> configs = new LinkedHashMap<>();
+
+    @Option(
+            names = "--remove-config",
+            paramLabel = "KEY",
+            description = "Resets a key to its default.")
+    private List<String> removed = List.of();
+
+    @Override
+    void run(WeirClient client) {
+        var scope = new ConfigScope.Group(group);
+        if (!configs.isEmpty() || !removed.isEmpty()) {
+            client.admin().alterConfigs(scope, configs, removed);
+        }
+        var values = client.admin().describeConfigs(scope);
+        if (wantsJson()) {
+            var json = Json.object();
+            values.forEach(value -> json.put(value.name(), value.value()));
+            out().println(Json.object().put("group", group).put("configs", json));
+            return;
+        }
+        var table = new TextTable("KEY", "VALUE", "SOURCE");
+        values.forEach(value -> table.add(value.name(), value.value(), value.source()));
+        table.print(out());
+    }
+}

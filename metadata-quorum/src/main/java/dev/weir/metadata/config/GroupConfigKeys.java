@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.config;
+
+import dev.weir.metadata.image.ConfigsImage;
+import dev.weir.metadata.name.ConfigScope;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/// The configuration keys of a consumer group (KIP-848), under Kafka's names. Stateless.
+///
+/// A group's values are part of the cluster metadata. They can be set before the group exists and
+/// outlive its deletion. The keys of share groups and streams groups are stored and returned, but
+/// have no effect, because Weir has no such groups.
+public final class GroupConfigKeys {
+    /// The number of groups that may have values of their own.
+    private static final int GROUPS_MAX = 10_000;
+
+    private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";
+
+    /// The session timeout of members with `group.protocol=consumer`, in milliseconds.
+    public static final ConfigKey SESSION_TIMEOUT_MS =
+            number(
+                    "consumer.session.timeout.ms",
+                    1_000,
+                    1_800_000,
+                    45_000,
+                    "The time after which a member with `group.protocol=consumer` is removed if it"
+                        + " sends no heartbeat.");
+
+    /// The heartbeat interval of members with `group.protocol=consumer`, in milliseconds.
+    public static final ConfigKey HEARTBEAT_INTERVAL_MS =
+            number(
+                    "consumer.heartbeat.interval.ms",
+                    100,
+                    60_000,
+                    3_000,
+                    "The heartbeat interval of members with `group.protocol=consumer`. It must be"
+                        + " less than the session timeout.");
+
+    /// The minimum time between two target assignments, in milliseconds.
+    public static final ConfigKey ASSIGNMENT_INTERVAL_MS =
+            number(
+                    "consumer.assignment.interval.ms",
+                    0,
+                    15_000,
+                    0,
+                    "The minimum time between two computations of the group's target assignment.");
+
+    private static final List<ConfigKey> ALL =
+            List.of(
+                    SESSION_TIMEOUT_MS,
+                    HEARTBEAT_INTERVAL_MS,
+                    ASSIGNMENT_INTERVAL_MS,
+                    unused("share.assignment.interval.ms", 0, 1_000),
+                    unused(
+                            "share.auto.offset.reset",
+                            new ConfigKey.Type.Form(
+                                    "latest|earliest|by_duration:P[0-9DTHMS.]{1,40}",
+                                    "latest, earliest or by_duration:PnDTnHnMnS"),
+                            "latest"),
+                    unused("share.delivery.count.limit", 2, 5),
+                    unused("share.heartbeat.interval.ms", 1, 5_000),
+                    unused(
+                            "share.isolation.level",
+                            new ConfigKey.Type.Choice(
+                                    List.of("read_committed", "read_uncommitted")),
+                            "read_uncommitted"),
+                    unused("share.partition.max.record.locks", 100, 2_000),
+                    unused("share.record.lock.duration.ms", 1_000, 30_000),
+                    unused(
+                            "share.renew.acknowledge.enable",
+                            new ConfigKey.Type.Choice(List.of("true", "false")),
+                            "true"),
+                    unused("share.session.timeout.ms", 1, 45_000),
+                    unused("streams.assignment.interval.ms", 0, 1_000),
+                    unused("streams.heartbeat.interval.ms", 1, 5_000),
+                    unused("streams.initial.rebalance.delay.ms", 0, 3_000),
+                    unused("streams.num.standby.replicas", 0, 0),
+                    unused("streams.session.timeout.ms", 1, 45_000));
+
+    private GroupConfigKeys() {}
+
+    private static ConfigKey number(String name, int min, int max, int byDefault, String doc) {
+        return new ConfigKey(
+                name,
+                new ConfigKey.Type.WholeNumber(min, max),
+                name.endsWith(".ms") ? "ms" : "",
+                Integer.toString(byDefault),
+                false,
+                Set.of(ConfigKey.Level.GROUP),
+                doc);
+    }
+
+    private static ConfigKey unused(String name, int min, int byDefault) {
+        return number(name, min, Integer.MAX_VALUE, byDefault, UNUSED);
+    }
+
+    private static ConfigKey unused(String name, ConfigKey.Type type, String byDefault) {
+        return new ConfigKey(
+                name, type, "", byDefault, false, Set.of(ConfigKey.Level.GROUP), UNUSED);
+    }
+
+    /// Returns all keys, starting with those that take effect.
+    public static List<ConfigKey> all() {
+        return ALL;
+    }
+
+    /// Returns the key with this name.
+    public static Optional<ConfigKey> key(String name) {
+        return ALL.stream().filter(key -> key.name().equals(name)).findFirst();
+    }
+
+    /// Checks the rules that involve more than one value. Each value must be valid by itself.
+    ///
+    /// @param changes by key; an empty value deletes the group's own
+    /// @return why the changes cannot be applied; empty if they can
+    public static Optional<String> conflict(
+            ConfigsImage configs,
+            ConfigScope.Group group,
+            SortedMap<String, Optional<String>> changes) {
+        boolean isAdded =
+                configs.of(group).isEmpty()
+                        && changes.values().stream().anyMatch(Optional::isPresent);
+        if (isAdded && configs.groups().size() >= GROUPS_MAX) {
+            return Optional.of(
+                    GROUPS_MAX
+                            + " groups already have a configuration; delete the values of groups"
+                            + " that are no longer used");
+        }
+        long sessionMs = valueAfter(SESSION_TIMEOUT_MS, configs, group, changes);
+        long heartbeatMs = valueAfter(HEARTBEAT_INTERVAL_MS, configs, group, changes);
+        return heartbeatMs < sessionMs
+                ? Optional.empty()
+                : Optional.of(
+                        "%s (%s) must be greater than %s (%s)"
+                                .formatted(
+                                        SESSION_TIMEOUT_MS.name(),
+                                        sessionMs,
+                                        HEARTBEAT_INTERVAL_MS.name(),
+                                        heartbeatMs));
+    }
+
+    private static long valueAfter(
+            ConfigKey key,
+            ConfigsImage configs,
+            ConfigScope group,
+            SortedMap<String, Optional<String>> changes) {
+        var value = changes.getOrDefault(key.name(), configs.own(group, key.name()));
+        return Long.parseLong(value.orElse(key.defaultText()));
+    }
+}
