@@ -213,6 +213,8 @@ class KafkaAdminSemanticsTest {
         assertThat(value(BROKER, "group.min.session.timeout.ms")).isEqualTo("1");
         assertThat(value(BROKER, "group.max.session.timeout.ms")).isEqualTo("1800000");
         assertThat(value(BROKER, "group.consumer.session.timeout.ms")).isEqualTo("45000");
+        assertThat(value(BROKER, "group.consumer.min.session.timeout.ms")).isEqualTo("1000");
+        assertThat(value(BROKER, "group.consumer.max.session.timeout.ms")).isEqualTo("1800000");
     }
 
     @Test

@@ -6,8 +6,10 @@ import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.group.GroupTopic;
 import dev.weir.broker.group.classic.core.ClassicSettings;
 import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -51,6 +53,21 @@ final class DerivedBrokerConfigs {
                             "group.max.session.timeout.ms", ClassicSettings.MAX_SESSION_TIMEOUT_MS),
                     constant("group.initial.rebalance.delay.ms", GroupSettings.GATHERING_MS),
                     constant("group.consumer.session.timeout.ms", GroupSettings.BEAT_SESSION_MS),
+                    constant(
+                            "group.consumer.min.session.timeout.ms",
+                            range(GroupConfigKeys.SESSION_TIMEOUT_MS).min()),
+                    constant(
+                            "group.consumer.max.session.timeout.ms",
+                            range(GroupConfigKeys.SESSION_TIMEOUT_MS).max()),
+                    constant(
+                            "group.consumer.heartbeat.interval.ms",
+                            Long.parseLong(GroupConfigKeys.HEARTBEAT_INTERVAL_MS.defaultText())),
+                    constant(
+                            "group.consumer.min.heartbeat.interval.ms",
+                            range(GroupConfigKeys.HEARTBEAT_INTERVAL_MS).min()),
+                    constant(
+                            "group.consumer.max.heartbeat.interval.ms",
+                            range(GroupConfigKeys.HEARTBEAT_INTERVAL_MS).max()),
                     constant("offsets.topic.num.partitions", GroupTopic.PARTITIONS),
                     new Computed(
                             "offsets.topic.replication.factor",
@@ -102,6 +119,10 @@ final class DerivedBrokerConfigs {
         long value = Long.parseLong(millis);
         long converted = value < 0 ? value : Math.ceilDiv(value, unit.toMillis(1));
         return Long.toString(Math.min(converted, Integer.MAX_VALUE));
+    }
+
+    private static ConfigKey.Type.WholeNumber range(ConfigKey numericKey) {
+        return (ConfigKey.Type.WholeNumber) numericKey.type();
     }
 
     private static Computed constant(String name, long value) {
