@@ -111,7 +111,7 @@
       <!-- The console's pages in Chromium, which is installed if it is missing (Debian, as root). -->
       <id>console</id>
       <properties>
-        <it.test>ConsoleIT</it.test>
+        <it.test>Console*IT</it.test>
         <weir.it.groups>console</weir.it.groups>
         <weir.it.excludedGroups/>
       </properties>

@@ -6,10 +6,13 @@ export class Refused extends Error {
 }
 
 // A call as JSON: call("MetadataService/ListTopics", {}).
-export async function call(method, request = {}, signal) {
+export const call = (method, request = {}, signal) => post("weir.v1." + method, request, signal);
+
+// Posts JSON to a path of the console, and returns the JSON response. Throws Refused.
+export async function post(path, request, signal) {
   let response;
   try {
-    response = await fetch("weir.v1." + method, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(request), signal });
+    response = await fetch(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(request), signal });
   } catch (e) {
     if (e.name === "AbortError") throw e;
     throw new Refused({ message: "the node does not answer", code: "UNREACHABLE" });

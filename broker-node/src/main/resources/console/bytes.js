@@ -1,12 +1,13 @@
 // What a record is made of: bytes, which may be text, and text, which may be JSON. Nothing is parsed
 // and written again: digits, order and spaces stay as they are stored.
-import { html } from "./preact.js";
 
 export function fromBase64(text) {
   const raw = atob(text), bytes = new Uint8Array(raw.length);
   for (let i = 0; i < raw.length; i++) bytes[i] = raw.charCodeAt(i);
   return bytes;
 }
+// The number of bytes that a Base64 text encodes.
+export const base64Length = (text = "") => text.length / 4 * 3 - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
 export function toBase64(bytes) {
   let raw = "";
   for (let i = 0; i < bytes.length; i += 8192) raw += String.fromCharCode(...bytes.subarray(i, i + 8192));
@@ -49,8 +50,9 @@ export function tokens(text, isCut = false) {
   while (wants !== "end") {
     const at = TOKEN.lastIndex, hit = TOKEN.exec(text);
     if (!hit) {
-      if (isCut && found.length > 1) return found;
-      return undefined;
+      if (!isCut || found.length < 2) return undefined;
+      const partial = wants === "value" && /^\s*"(.*)$/s.exec(text.slice(at));
+      return partial ? [...found, { kind: "value", text: `"${partial[1]}…"`, depth: open.length, at }] : found;
     }
     const [, mark, string, number, word] = hit, depth = open.length;
     let kind = "value", next = open.length ? "more" : "end";
@@ -79,44 +81,6 @@ export function tokens(text, isCut = false) {
     found.push({ kind, text: mark ?? string ?? number ?? word, depth: kind === "close" ? depth - 1 : depth, at });
     wants = next;
   }
-  return text.slice(TOKEN.lastIndex).trim() ? undefined : found;
-}
-
-// The first of the words that were looked for.
-const marked = (text, words = "") => {
-  const low = text.toLowerCase(), word = words.toLowerCase().split(/[\s"]+/).find(each => each && low.includes(each)), at = word ? low.indexOf(word) : -1;
-  return at < 0 ? text : html`${text.slice(0, at)}<mark>${text.slice(at, at + word.length)}</mark>${text.slice(at + word.length)}`;
-};
-
-const FIELDS_MAX = 14;
-// One line: an object's first fields without quotes and braces.
-export function line(text, words, isCut) {
-  const all = /^\s*\{/.test(text) && tokens(text.slice(0, 2000), isCut || text.length > 2000);
-  if (!all) return marked(text.length > 400 ? text.slice(0, 400) + "…" : text, words);
-  const parts = [];
-  for (let i = 1; i < all.length && parts.length < FIELDS_MAX; i++) {
-    const { kind, text: name, depth } = all[i], value = all[i + 2];
-    if (kind !== "name" || depth !== 1) continue;
-    const shown = !value ? "…" : value.kind === "open" ? value.text === "{" ? "{…}" : "[…]" : value.text.replace(/^"(.*)"$/s, "$1");
-    parts.push(html`<small>${name.slice(1, -1)}</small> ${marked(shown.slice(0, 200), words)} `);
-  }
-  return parts.length ? parts : text;
-}
-
-const PRETTY_MAX = 200000;
-// The same text with line breaks: only white space is another.
-export function pretty(text, words) {
-  const all = text.length <= PRETTY_MAX && tokens(text);
-  if (!all) return undefined;
-  const parts = [];
-  let run = "";
-  const pad = depth => "\n" + "  ".repeat(Math.min(depth, 40));
-  all.forEach(({ kind, text: each, depth }, i) => {
-    const before = all[i - 1], isEmpty = before?.kind === "open" && kind === "close";
-    if (before && !isEmpty && (before.kind === "open" || kind === "close" || before.text === ",")) run += pad(depth);
-    if (kind === "name") { parts.push(run, html`<small>${each}</small>`); run = ""; }
-    else if (kind === "value" && words && marked(each, words) !== each) { parts.push(run, marked(each, words)); run = ""; }
-    else run += each === ":" ? ": " : each;
-  });
-  return [...parts, run];
+  // The payload of an envelope is followed by the brace that closes the envelope.
+  return (isCut ? /^\s*(\}\s*)?$/ : /^\s*$/).test(text.slice(TOKEN.lastIndex)) ? found : undefined;
 }

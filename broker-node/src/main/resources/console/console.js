@@ -79,8 +79,8 @@ function Menu({ at, findings }) {
 
 function Foot({ node, onOpen, onZone }) {
   return html`<div class="foot">
-    <div role="status">${live.isOn ? html`<span data-s="well">Live</span>${node === undefined ? "" : `, from node ${node}`}` : live.isWaiting ? html`<span data-s="idle">Every 5 s</span>: other windows are live` : html`<span data-s="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exact}/>`}</div>
-    <div class="row"><button title="Light or dark" onClick=${turnTheme}>Theme</button> <button title=${zone.isLocal ? "Times are yours; press for UTC" : "Times are UTC; press for yours"} onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button> <button aria-label="Keys" onClick=${() => onOpen("keys")}>?</button></div>
+    <div role="status">${live.isOn ? html`<span data-s="well">Live</span><span class="opt">${node === undefined ? "" : `, from node ${node}`}</span>` : live.isWaiting ? html`<span data-s="idle">Every 5 s</span>: other windows are live` : html`<span data-s="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exact}/>`}</div>
+    <div class="row"><button title="Light or dark" onClick=${turnTheme}>Theme</button> <button title=${zone.isLocal ? "Times are yours; press for UTC" : "Times are UTC; press for yours"} onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button> <button class="opt" aria-label="Keys" onClick=${() => onOpen("keys")}>?</button></div>
   </div>`;
 }
 

@@ -13,10 +13,18 @@ export function Keys({ all, isOn, onTurn, onClose }) {
 }
 
 const SHOWN = 8;
+const CANDIDATES = 200;
+
+// Names that begin with the text come first, then the shortest, whatever their kind.
+function closestFirst(text) {
+  const rank = name => name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1;
+  return ([a], [b]) => text ? rank(a) - rank(b) || a.length - b.length : 0;
+}
+
 export function Find({ pages, onClose }) {
   const box = useRef(), [text, setText] = useState("");
   useEffect(() => { box.current.showModal(); }, []);
-  const part = text.trim(), asked = { namePart: part, max: SHOWN };
+  const part = text.trim(), asked = { namePart: part, max: CANDIDATES };
   const topics = useCall("SurveyService/SearchTopics", asked, 0).data?.topics || [];
   const groups = useCall("SurveyService/SearchGroups", asked, 0).data?.groups || [];
   const is = name => name.toLowerCase().includes(part.toLowerCase());
@@ -24,7 +32,7 @@ export function Find({ pages, onClose }) {
     ...Object.entries(pages).filter(([, page]) => page.icon && part && is(page.title)).map(([name, page]) => [page.title, "page", link(name)]),
     ...topics.filter(each => is(each.name)).map(each => [each.name, "topic", link("topic", { name: each.name })]),
     ...groups.filter(each => is(each.group)).map(each => [each.group, "group", link("group", { name: each.group })]),
-  ].slice(0, SHOWN);
+  ].sort(closestFirst(part)).slice(0, SHOWN);
   const move = e => {
     const links = [...box.current.querySelectorAll("a")], at = links.indexOf(document.activeElement);
     if (e.key === "Enter" && at < 0) links[0]?.click();

@@ -10,14 +10,30 @@ import { ago, count, duration, several, shell } from "./words.js";
 const totalLag = partitions => partitions.length && partitions.every(each => each.unread === undefined) ? undefined : partitions.reduce((n, each) => n + Number(each.unread || 0), 0);
 const lagText = lag => lag === undefined ? "unknown" : count(lag);
 
+const RECENT_SAMPLES = 10;
+
+// Limits the pace chart to three times the recent maximum, so that an old burst does not flatten the current rates.
+export function paceCeiling(series) {
+  const recent = Math.max(0, ...series.flatMap(values => values.slice(-RECENT_SAMPLES)));
+  return recent ? 3 * recent : Infinity;
+}
+
 function Curves({ samples, unread, isLate }) {
   const [at, setAt] = useState(), times = samples.map(each => Number(each.atMs) / 1000), of = field => samples.map(each => Number(each[field] || 0)), now = samples[at ?? samples.length - 1] || {}, shown = at === undefined ? unread : now.unread, pace = n => samples.length > 1 ? `${count(n)}/s` : "–";
+  const rates = [of("arrivedPerSecond").slice(1), of("handledPerSecond").slice(1)];
+  const ceiling = paceCeiling(rates);
+  const peak = Math.max(0, ...rates.flat());
   return html`<div class="cols half">
     <section class="panel"><header><h2>Unread</h2> <span>${at === undefined && unread === undefined ? "unknown" : html`<b>${count(shown)}</b> records`}</span></header>
       <${Chart} times=${times} onPoint=${setAt} label="Unread records: ${count(shown)}" series=${[{ label: "Unread", colour: isLate ? "degraded" : "accent", values: of("unread") }]}/></section>
     <section class="panel"><header><h2>Pace</h2> <span><i class="key"></i>Arrive <b>${pace(now.arrivedPerSecond)}</b> <i class="key a"></i>Handled <b>${pace(now.handledPerSecond)}</b></span></header>
       <${Chart} times=${times.slice(1)} onPoint=${i => setAt(i === undefined ? i : i + 1)} label="${count(now.arrivedPerSecond)} records arrive each second, ${count(now.handledPerSecond)} are handled"
-        series=${[{ label: "Arrive", colour: "edge", values: of("arrivedPerSecond").slice(1) }, { label: "Handled", colour: "accent", values: of("handledPerSecond").slice(1) }]}/></section>
+        ceiling=${ceiling} series=${[
+          { label: "Arrive", colour: "edge", values: rates[0] },
+          { label: "Handled", colour: "accent", values: rates[1] },
+        ]}/>
+      ${peak > ceiling && html`<p class="pad soft">An earlier peak of ${count(peak)}/s is above the scale.</p>`}
+    </section>
   </div>`;
 }
 
@@ -43,12 +59,19 @@ function usePace(partitions, atMs) {
 
 function Members({ described, partitions, atMs, lastCommitMs }) {
   const pace = usePace(partitions, atMs), owned = id => partitions.filter(each => each.owner === id), isOne = new Set(partitions.map(each => each.topic)).size < 2;
-  return html`<section class="panel"><header><h2>Members</h2></header>
-    <table><thead><tr><th>Member</th><th class="opt">Host</th><th class="fill">Reads</th><th class="n">Handles</th><th class="n opt">Unread</th><th class="n">Behind</th></tr></thead>
+  return html`<section class="panel members" tabindex="0" aria-label="Members"><header><h2>Members</h2></header>
+    <table><thead><tr><th>Member</th><th class="opt">Host</th><th class="reads">Reads</th><th class="n">Handles</th><th class="n opt">Unread</th><th class="n">Behind</th></tr></thead>
     <tbody>${(described.members || []).map(each => {
       const mine = owned(each.memberId), behind = Math.max(0, ...mine.map(p => Number(p.behindMs || 0)));
-      return html`<tr key=${each.memberId}><th scope="row" title=${each.memberId}><${State} is=${each.connected ? behind > 60000 ? "degraded" : "well" : "unknown"}>${each.instanceId || each.clientId || "member"}</> <small>${each.memberId.slice(0, 8)}</small></th><td class="opt">${each.host || "–"}</td>
-        <td class="fill">${mine.length ? ranges(mine.map(p => isOne ? p.partition || 0 : `${p.topic}-${p.partition || 0}`)) : each.standby ? "stands by" : "nothing"}</td>
+      const name = each.instanceId || each.clientId || "member";
+      const reads = mine.map(p => isOne ? p.partition || 0 : `${p.topic}-${p.partition || 0}`);
+      // Member ids often begin with the client id, so their ends tell them apart.
+      return html`<tr key=${each.memberId}>
+        <th scope="row" title=${`${name}, id ${each.memberId}`}><span class="member">
+          <${State} is=${each.connected ? behind > LATE_MS ? "degraded" : "well" : "unknown"}>${name}</>
+          <small>…${each.memberId.slice(-6)}</small></span></th>
+        <td class="opt" title=${each.host}><span class="clip">${each.host || "–"}</span></td>
+        <td class="reads">${reads.length ? ranges(reads) : each.standby ? "stands by" : "nothing"}</td>
         <td class="n">${pace(mine) === undefined ? "…" : `${count(Math.round(pace(mine)))}/s`}</td><td class="n opt">${lagText(totalLag(mine))}</td><td class="n">${totalLag(mine) === undefined ? "unknown" : duration(behind)}</td></tr>`;
     })}</tbody></table>
     ${(described.members || []).length ? "" : html`<p class="pad soft">Nobody is in the group now. Its places are kept.</p>`}
@@ -60,7 +83,7 @@ function Places({ topic, partitions }) {
   const most = Math.max(1, ...partitions.map(each => Number(each.unread || 0))), isSilent = partitions.some(each => each.highWatermark === undefined), hasNoCommit = partitions.some(each => each.committedOffset === undefined);
   return html`<section class="panel"><header><h2><a href=${link("topic", { name: topic })}>${topic}</a></h2> <small>${totalLag(partitions) === undefined ? "lag unknown" : `${count(totalLag(partitions))} unread`}</small></header>
     <table><thead><tr><th class="n">Partition</th><th class="n">Committed</th><th class="fill">Unread</th><td></td></tr></thead>
-    <tbody>${partitions.map(each => html`<tr key=${each.partition || 0}><th scope="row" class="n">${each.partition || 0}</th><td class="n">${each.committedOffset === undefined ? html`<span class="soft">no commit</span>` : count(each.committedOffset)}</td>
+    <tbody>${partitions.map(each => html`<tr key=${each.partition || 0}><th scope="row" class="n">${each.partition || 0}</th><td class="n">${each.committedOffset === undefined ? html`<span class="soft">no commit</span>` : each.committedOffset}</td>
       <td class="fill"><${Bar} share=${Number(each.unread || 0) / most}/></td><td class="n">${each.unread === undefined ? html`<span data-s="unknown">not known</span>` : count(each.unread)}</td></tr>`)}</tbody></table>
     ${hasNoCommit ? html`<p class="edge">The lag of a partition is unknown until the group commits an offset for it.</p>` : ""}
     ${isSilent ? html`<p class="edge">Of some partitions nobody says how much there is.</p>` : ""}
@@ -87,7 +110,7 @@ export function Group({ values, health }) {
     <${Findings} all=${found}/>
     ${!found.length && why.length ? html`<section class="panel" aria-label="Why"><ol class="find">${why.map(each => html`<li key=${each.cause} data-s="idle"><div><h2>${sentence(each.cause)}</h2><p>${sentence(each.advice)}</p></div></li>`)}</ol></section>` : ""}
     ${isGone ? "" : html`<${Curves} samples=${data?.samples || []} unread=${totalLag(partitions)} isLate=${data?.group?.fallingBehind || found.length > 0}/>
-    <div class="cols half">${described ? html`<${Members} described=${described} partitions=${partitions} atMs=${atMs} lastCommitMs=${data?.group?.lastCommitMs}/>` : html`<section class="panel"><table><tbody><${Waiting} columns="5"/></tbody></table></section>`}
+    <div class="cols">${described ? html`<${Members} described=${described} partitions=${partitions} atMs=${atMs} lastCommitMs=${data?.group?.lastCommitMs}/>` : html`<section class="panel"><table><tbody><${Waiting} columns="5"/></tbody></table></section>`}
       <div class="stack">${topics.map(topic => html`<${Places} key=${topic} topic=${topic} partitions=${partitions.filter(each => each.topic === topic)}/>`)}</div></div>`}
     ${dialog === "reset" && html`<${Reset} name=${name} topics=${topics} partitions=${partitions} onClose=${close}/>`}
     ${dialog === "delete" && html`<${Delete} name=${name} onClose=${close}/>`}`;

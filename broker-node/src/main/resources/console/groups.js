@@ -27,7 +27,10 @@ export function Groups({ values }) {
       <search class="row"><${Search} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic" onInput=${text => show({ q: text, skip: "" })}/>
         <${Choice} is=${kind} onChoose=${next => show({ kind: next, skip: "" })} all=${KINDS.map(([value, name], i) => [value, name, data && count(data.ofKind?.[i])])}/></search>
       <table><thead><tr><${By} ...${sorted} order="GROUP_ORDER_NAME">Group</><th>State</th><th class="n opt">Members</th><th class="fill opt">Reads</th><${By} ...${sorted} order="" class="n">Behind</><th class="opt">Last hour</th><${By} ...${sorted} order="GROUP_ORDER_UNREAD" class="n opt">Unread</><th class="n opt">Last commit</th></tr></thead>
-      <tbody>${groups ? groups.map(each => html`<tr key=${each.group}><th scope="row"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td><${GroupState} of=${each}/></td>
+      <tbody>${groups ? groups.map(each => html`<tr key=${each.group}>
+        <th scope="row"><a class="clip" title=${each.group}
+          href=${link("group", { name: each.group })}>${each.group}</a></th>
+        <td><${GroupState} of=${each}/></td>
         <td class="n opt">${count(each.members)}</td><td class="fill opt">${(each.topics || []).join(", ")}</td><td class="n">${isLagUnknown(each) ? "unknown" : duration(each.behindMs)}</td>
         <td class="opt"><${Spark} values=${(each.trend || []).map(Number)} label="unread, last hour"/></td><td class="n opt">${isLagUnknown(each) ? "unknown" : count(each.unread)}</td><td class="n opt">${ago(each.lastCommitMs)}</td></tr>`) : html`<${Waiting} columns="8"/>`}</tbody></table>
       ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No group is like that.</p>` : html`<p>No groups yet. One begins when its first member reads.</p><code>weir consume orders --group billing</code>`}</div>` : ""}

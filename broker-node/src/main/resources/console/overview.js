@@ -4,7 +4,7 @@ import { useCall } from "./api.js";
 import { Bar, Findings, link, Spark, State, Time, Trouble, Waiting } from "./parts.js";
 import { Chart } from "./charts.js";
 import { folded } from "./history.js";
-import { count, rate, size } from "./words.js";
+import { count, rate, several, size } from "./words.js";
 
 // Samples of all nodes, half a minute each, added up.
 export function traffic(nodes) {
@@ -38,13 +38,24 @@ export const NodeState = ({ of }) => of.serving
 export const disk = node => (node.directories || []).reduce((sum, each) => [sum[0] + Number(each.totalBytes || 0), sum[1] + Number(each.freeBytes || 0)], [0, 0]);
 export const Used = ({ total, free }) => total ? `${size(total - free)} of ${size(total)}` : "not known";
 
+const LATE_GROUPS_SHOWN = 3;
+
+// The node sorts findings by severity. Only the worst late groups are shown, so that they do not fill the page.
+function ClusterFindings({ all = [] }) {
+  const hidden = new Set(all.filter(each => each.group !== undefined).slice(LATE_GROUPS_SHOWN));
+  return html`<${Findings} all=${all.filter(each => !hidden.has(each))}>
+    ${hidden.size > 0 && html`<p class="edge">
+      <a href=${link("groups")}>${several(hidden.size, "more group is", "more groups are")} behind</a></p>`}
+  </>`;
+}
+
 export function Overview({ health }) {
   const nodes = useCall("SurveyService/DescribeNodes", {}, 15000), changes = useCall("SurveyService/ListChanges", { max: 50 }, 30000);
   const { data, error, atMs } = health, all = nodes.data?.nodes;
   return html`
     <div class="head"><div><h1>${data ? data.title : error ? "The node does not say how the cluster is" : " "}</h1><p>${data?.detail || " "}</p></div></div>
     <${Trouble} of=${error} atMs=${atMs}/>
-    <${Findings} all=${data?.findings}/>
+    <${ClusterFindings} all=${data?.findings}/>
     <div class="cols">
       <${Traffic} nodes=${all || []}/>
       <section class="panel"><header><h2>Just changed</h2> <a href=${link("history")}>History</a></header>

@@ -37,12 +37,12 @@ function Sentence({ of }) {
   return html`${of.title.slice(0, found.index)}<a href=${to}>${found[0]}</a>${of.title.slice(found.index + found[0].length)}`;
 }
 const severity = { SEVERITY_BROKEN: "broken", SEVERITY_DEGRADED: "degraded" };
-export const Findings = ({ all = [] }) => all.length === 0 ? "" : html`
+export const Findings = ({ all = [], children }) => all.length === 0 ? "" : html`
   <section class="panel" aria-label="What needs a look"><ol class="find">${all.map(each => html`
     <li key=${each.title} data-s=${severity[each.severity] || "unknown"}>
       <div><h2><${Sentence} of=${each}/></h2><p>${each.detail}</p></div>
       <span class="push">${each.needsPerson ? html`<b>Needs you</b>` : "Mends itself"} ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
-    </li>`)}</ol></section>`;
+    </li>`)}</ol>${children}</section>`;
 
 // An error where its page is; what was there before stays below it.
 export const Trouble = ({ of, atMs }) => !of ? "" : html`
@@ -69,7 +69,11 @@ export const By = ({ order, is, isUp, onSort, children, ...rest }) => html`
 export const STAYS = Symbol("stays");
 
 // Asks, does it, and says what was refused. Where much hangs on it the focus is on the way out.
-export function Dialog({ title, action, isHarm, isReady = true, isGrave = isHarm, isDone, command, run, onClose, close = "Cancel", children }) {
+// While `onStop` is set, work is under way: a Stop button replaces the one that closes, and Escape stops too.
+export function Dialog({
+  title, action, isHarm, isReady = true, isGrave = isHarm, isDone, command, run, onStop, onClose, close = "Cancel",
+  children,
+}) {
   const box = useRef(), [state, setState] = useState({});
   useEffect(() => {
     box.current.showModal();
@@ -81,17 +85,35 @@ export function Dialog({ title, action, isHarm, isReady = true, isGrave = isHarm
     setState({ isBusy: true });
     try { if (await run() === STAYS) setState({}); else box.current?.close(); } catch (error) { setState({ error }); }
   };
-  return html`<dialog ref=${box} aria-label=${title} onClose=${onClose} onClick=${e => e.stopPropagation()}><form class="stack" onSubmit=${act}>
+  const stop = onStop && (e => {
+    e.preventDefault();
+    onStop();
+  });
+  return html`<dialog ref=${box} aria-label=${title} onClose=${onClose} onCancel=${stop}
+      onClick=${e => e.stopPropagation()}>
+    <form class="stack" onSubmit=${act} onInput=${() => state.error && setState({})}>
     <h2>${title}</h2>
     ${children}
     ${state.error && html`<p data-s="broken" role="alert">${state.error.message}</p>`}
     ${command && html`<code class="cmd">${command}</code>`}
-    <div class="row"><button type="button" class="push" onClick=${() => box.current.close()}>${close}</button>
+    <div class="row">
+      <button type="button" class="push" onClick=${stop || (() => box.current.close())}>${stop ? "Stop" : close}</button>
       ${action && html`<button class=${isHarm ? "harm" : isDone ? "" : "go"} disabled=${!isReady || state.isBusy}>${state.isBusy ? "…" : action}</button>`}</div>
   </form></dialog>`;
 }
 
-export const Pages = ({ skip, max, shown, matches, onSkip }) => html`
+// A panel whose content may scroll, which keyboard users can then reach.
+export const Scroller = ({ label, children }) =>
+  html`<div class="panel" tabindex="0" role="region" aria-label=${label}>${children}</div>`;
+
+// Saves a text or bytes as a file.
+export function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content]));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 1000);
+}
+
+export const Pages = ({ skip, max, shown, matches, onSkip }) => !matches && !skip ? "" : html`
   <footer class="row edge"><span>${matches === 0 ? "" : shown === matches ? `${matches.toLocaleString("en")} in all` : `${(skip + 1).toLocaleString("en")} to ${(skip + shown).toLocaleString("en")} of ${matches.toLocaleString("en")}`}</span>
     ${matches > max || skip > 0 ? html`<button class="push" disabled=${skip === 0} onClick=${() => onSkip(Math.max(0, skip - max))}>Before</button> <button disabled=${skip + shown >= matches} onClick=${() => onSkip(skip + max)}>Next</button>` : ""}</footer>`;
 

@@ -59,5 +59,10 @@ export function toMs(text) {
   return zone.isLocal && !t.endsWith("Z") ? new Date(...at).getTime() : Date.UTC(...at);
 }
 
+export const TIME_FORMS = "A time is 2026-12-20 14:00, 14:00, or milliseconds since 1970.";
+
+// A time as the command line takes it.
+export const isoTime = ms => new Date(Number(ms)).toISOString().replace(/(:00)?\.000Z/, "Z");
+
 // As a shell takes it: whoever names things must not write commands.
 export const shell = text => /^[\w.@:,+=/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

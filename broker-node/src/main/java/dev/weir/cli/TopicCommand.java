@@ -47,7 +47,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("describe", Describe::new),
                 new Subcommand("alter", Alter::new),
                 new Subcommand("delete", Delete::new),
-                new Subcommand("delete-records", DeleteRecordsCommand::new));
+                new Subcommand("delete-records", DeleteRecordsCommand::new),
+                new Subcommand("resend", ResendCommand::new));
     }
 
     @Override

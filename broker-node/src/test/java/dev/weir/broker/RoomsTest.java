@@ -55,12 +55,13 @@ class RoomsTest {
                     "fetch: error limits routing security",
                     "admin: config error limits metadata metrics routing security",
                     "group: error limits metadata routing security",
+                    "resend: error fetch",
                     "explain: group",
                     "survey: admin error explain group limits metadata routing security",
                     // Doors.
                     "grpc: admin config error explain fetch group limits metadata metrics net"
                             + " produce routing security survey GRPC",
-                    "console: error fetch limits metadata net security GRPC",
+                    "console: error fetch limits metadata net resend security GRPC",
                     "kafka: admin config error explain fetch group limits metadata metrics net"
                             + " produce routing security");
 

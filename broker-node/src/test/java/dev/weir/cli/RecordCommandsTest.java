@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /// `weir produce`, `weir topic delete-records` and what `weir consume` reads, against a node in
 /// this process.
@@ -191,5 +192,74 @@ class RecordCommandsTest {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             return reader.offsetOf(new TopicPartition(topic, 0), StartPosition.EARLIEST);
         }
+    }
+
+    @Test
+    void resendCopiesMatchesInOrderAndPartitionsThemByKey() throws IOException {
+        createTopic("dlq", 1);
+        createTopic("retried", 3);
+        createTopic("reference", 3);
+        var lines = new StringBuilder();
+        var matching = new StringBuilder();
+        for (int i = 0; i < 12_000; i++) {
+            var line = "k" + i % 10 + ":" + (i % 2 == 0 ? "timeout " : "invalid ") + i + "\n";
+            lines.append(line);
+            matching.append(i % 2 == 0 && i >= 100 ? line : "");
+        }
+        produce("dlq", lines.toString(), "--key-separator", ":");
+        produce("reference", matching.toString(), "--key-separator", ":");
+
+        assertThat(run("topic", "resend", "dlq", "retried", "--filter", "timeout", "--dry-run"))
+                .isZero();
+        assertThat(out.toString().lines().toList().getLast().strip().split("\\s+"))
+                .containsExactly("0", "6000", "0", "12000");
+        assertThat(
+                        run(
+                                "topic",
+                                "resend",
+                                "dlq",
+                                "retried",
+                                "--filter",
+                                "timeout",
+                                "--from",
+                                "100",
+                                "--output",
+                                "json"))
+                .isZero();
+
+        assertThat(out.toString()).contains("\"sent\":5950");
+        assertThat(valuesByPartition("retried", 5_950))
+                .isEqualTo(valuesByPartition("reference", 5_950));
+    }
+
+    private static Map<Integer, List<String>> valuesByPartition(String topic, int count) {
+        try (var source = source(topic, 3, 0)) {
+            return read(source, count).stream()
+                    .collect(
+                            Collectors.groupingBy(
+                                    each -> each.partition().partition(),
+                                    Collectors.mapping(
+                                            each -> new String(each.record().valueBytes(), UTF_8),
+                                            Collectors.toList())));
+        }
+    }
+
+    @Test
+    void resendFailsAndNamesTheRecordsThatTheTargetRejects() throws IOException {
+        createTopic("unkeyed", 1);
+        client.admin()
+                .createTopic(
+                        new NewTopic("compacted", 1, 1, Map.of("cleanup.policy", "compact")),
+                        false);
+        produce("unkeyed", "1\n2\n");
+
+        assertThat(run("topic", "resend", "unkeyed", "compacted")).isEqualTo(1);
+        assertThat(run("topic", "resend", "unkeyed", "unkeyed")).isEqualTo(1);
+
+        assertThat(err.toString())
+                .contains(
+                        "2 record(s) failed, beginning with offset 0, 1",
+                        "must not be the source topic");
+        assertThat(endOf("compacted", 0)).isZero();
     }
 }

@@ -34,7 +34,13 @@ final class Browser implements AutoCloseable {
         this.driver = driver;
         var options = new JsonObject();
         var arguments = new JsonArray();
-        List.of("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu")
+        List.of(
+                        "--headless=new",
+                        "--no-sandbox",
+                        "--disable-dev-shm-usage",
+                        "--disable-gpu",
+                        "--no-proxy-server",
+                        "--host-resolver-rules=MAP *.example 127.0.0.1")
                 .forEach(arguments::add);
         options.add("args", arguments);
         var logs = new JsonObject();
@@ -42,6 +48,10 @@ final class Browser implements AutoCloseable {
         var wanted = new JsonObject();
         wanted.add("goog:chromeOptions", options);
         wanted.add("goog:loggingPrefs", logs);
+        // axe-core can take longer than the default of 30 s on a busy machine.
+        var timeouts = new JsonObject();
+        timeouts.addProperty("script", 100_000);
+        wanted.add("timeouts", timeouts);
         var always = new JsonObject();
         always.add("alwaysMatch", wanted);
         var request = new JsonObject();

@@ -80,6 +80,7 @@ class ConsoleIT {
     private static Cluster cluster;
     private static WeirClient client;
     private static Browser browser;
+    private static ConsolePage page;
     private static volatile boolean isOver;
 
     /// Loopback, with a console a node.
@@ -115,6 +116,7 @@ class ConsoleIT {
         program(() -> consume("billing", "payments"));
         program(() -> consume("fulfilment", "orders"));
         browser = Browser.start();
+        page = new ConsolePage(browser);
     }
 
     @AfterAll
@@ -184,41 +186,6 @@ class ConsoleIT {
         }
     }
 
-    private static void show(String page) {
-        browser.run("location.hash = arguments[0]", "#" + page);
-    }
-
-    private static void awaitText(String text) {
-        Await.until(
-                "the page says: " + text,
-                () ->
-                        Boolean.parseBoolean(
-                                browser.run(
-                                        "return"
-                                            + " String(document.body.innerText.includes(arguments[0]))",
-                                        text)));
-    }
-
-    private static void press(String text) {
-        var pressed =
-                browser.run(
-                        """
-                        const all = [...document.querySelectorAll("dialog[open] button, main button, main a")];
-                        const found = all.find(each => each.textContent.trim().startsWith(arguments[0]));
-                        found?.click();
-                        return String(!!found);
-                        """,
-                        text);
-        assertThat(pressed).as("there is " + text).isEqualTo("true");
-    }
-
-    private static String axe() throws IOException {
-        try (var in = ConsoleIT.class.getResourceAsStream("/axe.min.js")) {
-            assertThat(in).as("axe-core, which the profile `console` brings").isNotNull();
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
-    }
-
     private static Path picture(String name) {
         return Boolean.getBoolean("console.pictures")
                 ? Path.of("../docs/console", name + ".png")
@@ -227,37 +194,18 @@ class ConsoleIT {
 
     @Test
     @Order(1)
-    void everyPageIsForEverybodyInLightInDarkAndOnAPhone() throws IOException {
+    void everyPageIsForEverybodyInLightInDarkAndOnAPhone() {
         browser.open("http://127.0.0.1:" + PORTS.get(1) + "/");
-        awaitText("All is well.");
-        browser.run(axe());
+        page.awaitText("All is well.");
         for (var look : List.of("light", "dark", "phone")) {
             browser.size(look.equals("phone") ? 390 : 1280, 800);
             browser.run(
                     "document.documentElement.dataset.theme = arguments[0]",
                     look.equals("dark") ? "dark" : "light");
-            for (var page : PAGES) {
-                show(page);
+            for (var address : PAGES) {
+                page.show(address);
                 LockSupport.parkNanos(Duration.ofMillis(1_200).toNanos());
-                var found =
-                        browser.runLong(
-                                """
-                                const done = arguments[arguments.length - 1];
-                                axe.run(document, { resultTypes: ["violations"] }).then(
-                                  all => done(all.violations.map(v => v.id + ": " + v.nodes[0].target + " " + v.nodes[0].failureSummary).join("; ")),
-                                  error => done(String(error)));
-                                """);
-                assertThat(found).as(page + ", " + look).isEmpty();
-                assertThat(
-                                browser.run(
-                                        "return String(document.documentElement.scrollWidth <="
-                                                + " innerWidth)"))
-                        .as(page + " fits, " + look)
-                        .isEqualTo("true");
-                browser.picture(
-                        Path.of(
-                                "target/console",
-                                page.replaceAll("\\W+", "-") + "-" + look + ".png"));
+                page.check(address.replaceAll("\\W+", "-") + "-" + look);
             }
         }
         assertThat(browser.log()).isEmpty();
@@ -269,7 +217,7 @@ class ConsoleIT {
     @Order(2)
     void aNodeThatDiesIsInTheTitleWithinTwoSeconds() {
         browser.open("http://127.0.0.1:" + PORTS.get(1) + "/");
-        awaitText("All is well.");
+        page.awaitText("All is well.");
 
         cluster.node(3).kill();
         long killedNs = System.nanoTime();
@@ -279,7 +227,7 @@ class ConsoleIT {
 
         assertThat(Duration.ofNanos(System.nanoTime() - killedNs))
                 .isLessThan(Duration.ofSeconds(2));
-        awaitText("Node 3 is not heard");
+        page.awaitText("Node 3 is not heard");
         cluster.node(3).start();
         cluster.node(3).awaitReady();
         Await.until(
@@ -290,8 +238,8 @@ class ConsoleIT {
     @Test
     @Order(3)
     void recordsComeOnTopWhileOneWatchesAndASearchFindsTheOldOnes() {
-        show("topic?name=orders&tab=records&q=refused");
-        awaitText("refused");
+        page.show("topic?name=orders&tab=records&q=refused");
+        page.awaitText("refused");
         var first = browser.run("return document.querySelector('.records tbody time').textContent");
         Await.until(
                 "newer ones appear",
@@ -303,8 +251,8 @@ class ConsoleIT {
                                 > 0);
         browser.picture(picture("records"));
 
-        show("topic?name=orders&tab=records&live=off&q=A-7719003");
-        awaitText("1 in all");
+        page.show("topic?name=orders&tab=records&live=off&q=A-7719003");
+        page.awaitText("1 in all");
         assertThat(browser.run("return document.querySelector('.records tbody').innerText"))
                 .contains("A-7719003", "9007199254740993");
     }
@@ -323,8 +271,8 @@ class ConsoleIT {
             }
         }
 
-        show("topic?name=typed&tab=records&open=0%3A0");
-        awaitText("Avro, schema 1");
+        page.show("topic?name=typed&tab=records&open=0%3A0");
+        page.awaitText("Avro, schema 1");
 
         assertThat(browser.run("return document.querySelector('.records tbody').innerText"))
                 .contains("\"customer\": \"cust-1\"", "customer cust-2", "-9007199254740993");
@@ -336,12 +284,14 @@ class ConsoleIT {
     void aGroupThatNobodyReadsInIsPutBackAndWhatWasShownIsWhatIsDone() {
         var partition = new TopicPartition("payments", 0);
         client.admin().resetOffsets("idle", List.of(partition), StartPosition.LATEST, false);
-        show("group?name=idle");
-        awaitText("Reset offsets");
-        press("Reset offsets");
-        awaitText("records again");
+        // The cluster status is cached for a second, and does not have the new group before.
+        page.show("groups");
+        page.press("idle");
+        page.awaitText("Reset offsets");
+        page.press("Reset offsets");
+        page.awaitText("records again");
         browser.picture(picture("reset"));
-        press("Read ");
+        page.press("Read ");
         Await.until(
                 "the offset is the first one",
                 () ->
@@ -369,16 +319,16 @@ class ConsoleIT {
         for (var name : names) {
             client.admin()
                     .setOffsets(name, Map.of(new TopicPartition("payments", 1), 1L), Map.of());
-            show("groups?q=" + java.net.URLEncoder.encode(name, StandardCharsets.UTF_8));
-            awaitText(name);
-            press(name);
+            page.show("groups?q=" + java.net.URLEncoder.encode(name, StandardCharsets.UTF_8));
+            page.awaitText(name);
+            page.press(name);
             Await.until(
                     "the page is that of " + name,
                     () ->
                             browser.run("return document.querySelector('h1').textContent")
                                     .equals(name));
             browser.run("location.reload()");
-            awaitText("Nobody is in the group now");
+            page.awaitText("Nobody is in the group now");
             assertThat(browser.run("return document.querySelector('h1').textContent"))
                     .isEqualTo(name);
         }
@@ -388,7 +338,7 @@ class ConsoleIT {
     @Test
     @Order(6)
     void afterAMinuteThereAreCurves() {
-        show("overview");
+        page.show("overview");
         Await.until(
                 "a curve is drawn",
                 () ->

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
 /// The records of a topic as they come, for somebody who watches: those that match, and of many at
@@ -71,8 +72,9 @@ final class Arrivals implements AutoCloseable {
 
     /// @param after places where reading goes on, as [#places] gives them; partitions that it does
     ///   not have begin at their end
+    /// @param hasLeader by partition number
     /// @throws ApiException what was asked for cannot be
-    static Arrivals open(WeirClient client, Wanted wanted, String after) {
+    static Arrivals open(WeirClient client, Wanted wanted, String after, IntPredicate hasLeader) {
         var filter = RecordFilter.of(wanted.filter);
         var partitions =
                 client.admin().partitionsOf(wanted.topic).stream()
@@ -87,11 +89,16 @@ final class Arrivals implements AutoCloseable {
                     ApiError.badField("partition", wanted.topic + " has no " + wanted.partition));
         }
         var arrivals = new Arrivals(wanted.topic, filter, client.reader(READING));
-        arrivals.begin(partitions, after);
+        try {
+            arrivals.begin(partitions, after, hasLeader);
+        } catch (RuntimeException e) {
+            arrivals.close();
+            throw e;
+        }
         return arrivals;
     }
 
-    private void begin(List<TopicPartition> partitions, String after) {
+    private void begin(List<TopicPartition> partitions, String after, IntPredicate hasLeader) {
         for (var place : after.split(",", -1)) {
             if (place.matches("\\d{1,9}:\\d{1,18}")) {
                 var parts = place.split(":", 2);
@@ -102,7 +109,16 @@ final class Arrivals implements AutoCloseable {
         places.keySet().retainAll(known);
         var unknown =
                 partitions.stream().filter(each -> !places.containsKey(each.partition())).toList();
-        reader.endOffsets(unknown).forEach((each, end) -> places.put(each.partition(), end));
+        var online = new ArrayList<TopicPartition>();
+        for (var partition : unknown) {
+            if (hasLeader.test(partition.partition())) {
+                online.add(partition);
+            } else {
+                // Asking for its end would block. The reader starts when there is a leader again.
+                reader.assign(partition, StartPosition.LATEST);
+            }
+        }
+        reader.endOffsets(online).forEach((each, end) -> places.put(each.partition(), end));
         places.forEach(
                 (number, offset) ->
                         reader.assign(new TopicPartition(topic, number), StartPosition.at(offset)));

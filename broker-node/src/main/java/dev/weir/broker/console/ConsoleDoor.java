@@ -10,6 +10,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.ForwardHeaders;
+import dev.weir.broker.resend.RecordResender;
 import dev.weir.broker.security.Principal;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.Secret;
@@ -38,6 +39,7 @@ import java.util.regex.Pattern;
 /// ```
 /// GET  /                            the pages
 /// POST /weir.v1.SERVICE/METHOD      a call of the API, JSON both ways
+/// POST /resend                      one step of copying matching records to another topic
 /// GET  /events                      what changes, as server-sent events
 /// GET  /schemas/ID                  a schema of the registry that the node knows
 /// ```
@@ -72,6 +74,7 @@ public final class ConsoleDoor implements AutoCloseable {
     private final Pages pages = new Pages();
     private final CallBridge bridge;
     private final SchemaRegistry schemas;
+    private final RecordResender resender;
 
     /// What the door stands on.
     ///
@@ -100,6 +103,7 @@ public final class ConsoleDoor implements AutoCloseable {
         this.schemas =
                 new SchemaRegistry(
                         node.schemaRegistry == null ? null : node.schemaRegistry.reveal());
+        this.resender = new RecordResender(node.client);
         try {
             server = HttpServer.create(address, BACKLOG);
         } catch (IOException e) {
@@ -120,6 +124,7 @@ public final class ConsoleDoor implements AutoCloseable {
     public void close() {
         server.stop(0);
         threads.shutdownNow();
+        resender.close();
     }
 
     private void answer(HttpExchange exchange) throws IOException {
@@ -178,6 +183,10 @@ public final class ConsoleDoor implements AutoCloseable {
         var refusal = node.state.refusal();
         if (refusal.isPresent()) {
             Answer.of(refusal.get()).send(exchange);
+            return;
+        }
+        if (method.equals("resend")) {
+            calls.serve(exchange, body -> ResendCall.run(resender, body));
             return;
         }
         var host = exchange.getRemoteAddress().getAddress().getHostAddress();

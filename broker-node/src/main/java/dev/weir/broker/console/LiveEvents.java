@@ -80,7 +80,18 @@ final class LiveEvents {
                 : Arrivals.open(
                         node.client(),
                         new Arrivals.Wanted(topic, query.get("partition"), query.get("filter")),
-                        after.contains("/") ? after.substring(after.indexOf('/') + 1) : "");
+                        after.contains("/") ? after.substring(after.indexOf('/') + 1) : "",
+                        partition -> hasLeader(topic, partition));
+    }
+
+    private boolean hasLeader(String topic, int partition) {
+        return node.metadata()
+                .image()
+                .topics()
+                .topic(topic)
+                .filter(image -> partition < image.partitions().size())
+                .map(image -> image.partitions().get(partition).leader().isPresent())
+                .orElse(true);
     }
 
     private void tell(@Nullable Arrivals records) throws IOException, InterruptedException {

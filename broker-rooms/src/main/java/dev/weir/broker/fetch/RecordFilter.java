@@ -80,7 +80,8 @@ public final class RecordFilter {
         return sizeBytes * stepsPerByte > RECORD_STEPS_MAX ? sizeBytes : sizeBytes * stepsPerByte;
     }
 
-    private static long sizeBytes(Record record) {
+    /// Returns the size of the key, value and headers of `record`, plus a small fixed overhead.
+    public static long sizeBytes(Record record) {
         long bytes = OVERHEAD_BYTES + length(record.key()) + length(record.value());
         for (var header : record.headers()) {
             bytes += OVERHEAD_BYTES + header.key().length() + length(header.value());

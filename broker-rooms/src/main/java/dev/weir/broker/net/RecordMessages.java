@@ -8,8 +8,18 @@ import dev.weir.api.v1.Header;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.record.Record;
 
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
 /// Records as readers get them that want no batches. Stateless.
 public final class RecordMessages {
+
+    private static final byte[] ENVELOPE_START = "{\"schema\":".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] PAYLOAD_NAME = ",\"payload\":".getBytes(StandardCharsets.UTF_8);
+    private static final int PAYLOAD_BYTES_MAX = 2_000;
 
     private RecordMessages() {}
 
@@ -41,11 +51,42 @@ public final class RecordMessages {
     public static FoundRecord preview(Record record, int bytesMax) {
         var key = record.key();
         var value = record.value();
-        return FoundRecord.newBuilder()
-                .setRecord(with(record, bytesMax))
+        var found = FoundRecord.newBuilder();
+        envelopePayload(key, bytesMax).ifPresent(found::setKeyPayload);
+        envelopePayload(value, bytesMax).ifPresent(found::setValuePayload);
+        return found.setRecord(with(record, bytesMax))
                 .setKeyBytes(key == null ? 0 : key.remaining())
                 .setValueBytes(value == null ? 0 : value.remaining())
                 .build();
+    }
+
+    /// Returns the beginning of the payload, if `bytes` is a Kafka Connect JSON envelope that is
+    /// longer than `bytesMax`.
+    private static Optional<ByteString> envelopePayload(@Nullable ByteBuffer bytes, int bytesMax) {
+        if (bytes == null
+                || bytes.remaining() <= bytesMax
+                || !hasAt(bytes, bytes.position(), ENVELOPE_START)) {
+            return Optional.empty();
+        }
+        for (int index = bytes.position(); index < bytes.limit(); index++) {
+            if (hasAt(bytes, index, PAYLOAD_NAME)) {
+                var payload = bytes.duplicate().position(index + PAYLOAD_NAME.length);
+                return Optional.of(
+                        ByteString.copyFrom(
+                                payload, Math.min(payload.remaining(), PAYLOAD_BYTES_MAX)));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean hasAt(ByteBuffer bytes, int index, byte[] expected) {
+        int matched = 0;
+        while (matched < expected.length
+                && index + matched < bytes.limit()
+                && bytes.get(index + matched) == expected[matched]) {
+            matched++;
+        }
+        return matched == expected.length;
     }
 
     private static StoredRecord.Builder with(Record record, int bytesMax) {

@@ -73,6 +73,11 @@ public record Judge(
                                 doubts.put(id, node.machine().clockDoubt());
                             }
                         });
+        var labels = new HashMap<String, Map<String, String>>();
+        for (var node : survey.nodes().values()) {
+            node.groups()
+                    .forEach(group -> labels.put(group.summary().group(), group.memberLabels()));
+        }
         return new ClusterFacts(
                 image,
                 configs.resolver(image),
@@ -84,16 +89,12 @@ public record Judge(
                 doubts,
                 survey.groups().values().stream()
                         .filter(group -> group.summary().members() > 0 && group.unread() > 0)
-                        .map(group -> late(group, image))
+                        .map(group -> late(group, image, labels))
                         .toList());
     }
 
-    /// As people tell members apart.
-    private static String shortened(String member) {
-        return member.substring(0, Math.min(member.length(), 8));
-    }
-
-    private LateGroup late(GroupLag group, ClusterImage image) {
+    private LateGroup late(
+            GroupLag group, ClusterImage image, Map<String, Map<String, String>> labels) {
         var worst =
                 group.partitions().stream()
                         .max(Comparator.comparingLong(PartitionLag::behindMs))
@@ -105,6 +106,6 @@ public record Judge(
                 group.behindMs(),
                 group.unread(),
                 surveys.trend(name).isFallingBehind(),
-                shortened(worst.owner()));
+                labels.getOrDefault(name, Map.of()).getOrDefault(worst.owner(), worst.owner()));
     }
 }

@@ -5,6 +5,7 @@ import dev.weir.broker.group.GroupCoordinators;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.survey.core.GroupLag.Place;
+import dev.weir.broker.survey.core.MemberLabel;
 import dev.weir.broker.survey.core.NodeReport;
 import dev.weir.broker.survey.core.NodeReport.Directory;
 import dev.weir.broker.survey.core.NodeReport.GroupReport;
@@ -93,8 +94,23 @@ public record OwnReport(
     }
 
     private static GroupReport group(GroupSnapshot group) {
+        var labels = new HashMap<String, String>();
+        for (var member : group.members()) {
+            var state = member.state();
+            labels.put(
+                    state.memberId(),
+                    MemberLabel.of(
+                            state.memberId(),
+                            state.instanceId(),
+                            state.client().id(),
+                            state.client().host()));
+        }
         return new GroupReport(
-                GroupSummary.of(group), group.offsets(), group.owners(), group.subscribed());
+                GroupSummary.of(group),
+                group.offsets(),
+                group.owners(),
+                group.subscribed(),
+                labels);
     }
 
     private Machine machine() {

@@ -69,7 +69,10 @@ final class ReportMessages {
     }
 
     private static CoordinatedGroup group(GroupReport group) {
-        var message = CoordinatedGroup.newBuilder().setGroup(GroupViews.listing(group.summary()));
+        var message =
+                CoordinatedGroup.newBuilder()
+                        .setGroup(GroupViews.listing(group.summary()))
+                        .putAllMemberLabels(group.memberLabels());
         var all = new TreeSet<>(group.subscribed());
         all.addAll(group.offsets().keySet());
         for (var id : all) {
@@ -147,7 +150,12 @@ final class ReportMessages {
                 subscribed.add(id);
             }
         }
-        return new GroupReport(GroupViews.read(message.getGroup()), offsets, owners, subscribed);
+        return new GroupReport(
+                GroupViews.read(message.getGroup()),
+                offsets,
+                owners,
+                subscribed,
+                message.getMemberLabelsMap());
     }
 
     static RecordPlace write(Place place) {

@@ -38,6 +38,13 @@ public record ClusterHealth(
             Comparator.comparing((ClusterFinding finding) -> !finding.needsPerson())
                     .thenComparing(ClusterFinding::severity);
 
+    /// Groups whose lag grows come first, then those furthest behind. Sorting by [#WEIGHT] is
+    /// stable and keeps this order.
+    private static final Comparator<ClusterFacts.LateGroup> WORST_FIRST =
+            Comparator.comparing(ClusterFacts.LateGroup::isFallingBehind)
+                    .thenComparingLong(ClusterFacts.LateGroup::behindMs)
+                    .reversed();
+
     /// Judges.
     public static ClusterHealth of(ClusterFacts facts) {
         var findings = new ArrayList<ClusterFinding>();
@@ -54,7 +61,7 @@ public record ClusterHealth(
         var partitions = IllPartitions.of(facts);
         findings.addAll(partitions.findings());
         NodeFindings.of(facts, findings);
-        for (var group : facts.groups()) {
+        for (var group : facts.groups().stream().sorted(WORST_FIRST).toList()) {
             if (group.behindMs() >= LATE_MS
                     || (group.isFallingBehind() && group.behindMs() >= LATE_AND_GROWING_MS)) {
                 findings.add(late(group));

@@ -21,7 +21,10 @@ public record StopAdvice(boolean mayStop, String why) {
             long left = voters.stream().filter(id -> id != nodeId && !facts.isAway(id)).count();
             if (voters.size() > 1 && left <= voters.size() / 2) {
                 return new StopAdvice(
-                        false, "the metadata quorum needs it: " + left + " other voters run");
+                        false,
+                        "the metadata quorum needs it: "
+                                + left
+                                + (left == 1 ? " other voter runs" : " other voters run"));
             }
         }
         int onlyCopies = 0;

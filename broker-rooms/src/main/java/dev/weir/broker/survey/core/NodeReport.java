@@ -62,9 +62,11 @@ public record NodeReport(
     /// @param offsets committed
     /// @param owners member ids, by the partitions that they have
     /// @param subscribed all partitions that members want
+    /// @param memberLabels by member id; see [MemberLabel]
     public record GroupReport(
             GroupSummary summary,
             Map<TopicPartition, CommittedOffset> offsets,
             Map<TopicPartition, String> owners,
-            SortedSet<TopicPartition> subscribed) {}
+            SortedSet<TopicPartition> subscribed,
+            Map<String, String> memberLabels) {}
 }

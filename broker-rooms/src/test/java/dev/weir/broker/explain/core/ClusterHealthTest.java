@@ -121,6 +121,23 @@ class ClusterHealthTest {
     }
 
     @Test
+    void listsLateGroupsWorstFirst() {
+        groups.add(new LateGroup("a", "t", 39 * 60_000, 1, false, ""));
+        groups.add(new LateGroup("b", "t", 50 * 60_000, 1, false, ""));
+        groups.add(new LateGroup("c", "t", 40 * 60_000, 1, true, ""));
+
+        assertThat(health().findings())
+                .extracting(finding -> finding.title().substring(0, 1))
+                .containsExactly("c", "b", "a");
+    }
+
+    @Test
+    void stopAdviceUsesTheSingularForOneVoter() {
+        assertThat(StopAdvice.of(1, facts(), List.of(1, 2)).toString())
+                .contains("1 other voter runs");
+    }
+
+    @Test
     void aNodeMayStopUnlessAPartitionOrTheQuorumNeedsIt() {
         var voters = List.of(1, 2, 3);
         assertThat(StopAdvice.of(3, facts(), voters).mayStop()).isTrue();

@@ -45,7 +45,10 @@ class GroupLagTest {
     private GroupLag lag() {
         var group = new GroupSummary("g", GroupSummary.State.STABLE, 1, false);
         return GroupLag.of(
-                new GroupReport(group, offsets, Map.of(), subscribed), ends, times, NOW_MS);
+                new GroupReport(group, offsets, Map.of(), subscribed, Map.of()),
+                ends,
+                times,
+                NOW_MS);
     }
 
     @Test

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.RecordFilter;
+import dev.weir.broker.resend.RecordResender;
+import dev.weir.client.ClientException;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// `weir topic resend`.
+@Command(
+        name = "resend",
+        description = {
+            "Sends the records of a topic that match a filter to another topic.",
+            "Keys, values and headers are copied unchanged, in the order of each partition, with"
+                    + " new timestamps. The key selects the target partition. The source is not"
+                    + " changed.",
+            "A partition stops at its first failure; the others continue."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir topic resend orders-dlq orders --filter timeout --dry-run",
+            "  weir topic resend orders-dlq orders --partition 0 --from 1200"
+        })
+final class ResendCommand extends ClientCommand {
+
+    private static final int NAMED_OFFSETS_MAX = 20;
+
+    @Parameters(index = "0", paramLabel = "SOURCE")
+    private String source = "";
+
+    @Parameters(index = "1", paramLabel = "TARGET")
+    private String target = "";
+
+    @Option(
+            names = "--filter",
+            paramLabel = "FILTER",
+            description =
+                    "Words, a /regular expression/ or a comparison such as 'value.total > 100', as"
+                            + " in the console. Default: all records.")
+    private String filter = "";
+
+    @Option(names = "--partition", paramLabel = "P", description = "Default: all.")
+    private @Nullable Integer partition;
+
+    @Option(
+            names = "--from",
+            paramLabel = "OFFSET",
+            description = "Start at this offset. Default: the earliest.")
+    private long fromOffset;
+
+    @Option(
+            names = "--before",
+            paramLabel = "OFFSET",
+            description = "Stop before this offset. Default: the end when the command starts.")
+    private long beforeOffset = Long.MAX_VALUE;
+
+    @Option(
+            names = "--before-timestamp",
+            paramLabel = "T",
+            description = "Stop before the first record at or after T: " + Times.FORMS)
+    private @Nullable String beforeTimestamp;
+
+    @Option(names = "--dry-run", description = "Counts the matching records, and sends nothing.")
+    private boolean dryRun;
+
+    /// The range and the totals of one source partition.
+    private static final class Task {
+        final TopicPartition source;
+        long nextOffset;
+        long endOffset;
+        long matched;
+        long sent;
+        long skipped;
+        List<Long> failedOffsets = List.of();
+        @Nullable String failure;
+
+        Task(TopicPartition source) {
+            this.source = source;
+        }
+    }
+
+    @Override
+    String topicName() {
+        return source;
+    }
+
+    @Override
+    String cureOfNoTopic(String name) {
+        return TopicCommand.LIST;
+    }
+
+    @Override
+    void run(WeirClient client) {
+        List<Task> tasks;
+        try (var resender = new RecordResender(client)) {
+            var parsed = RecordFilter.of(filter);
+            var _ = client.admin().partitionsOf(target);
+            tasks = plan(client);
+            tasks.forEach(task -> send(resender, parsed, task));
+        } catch (ApiException e) {
+            throw new CommandFailure(e.error().message());
+        }
+        report(tasks);
+        var problems = tasks.stream().flatMap(task -> problems(task).stream()).toList();
+        problems.forEach(err()::println);
+        if (!problems.isEmpty()) {
+            throw new CommandFailure("not all records of " + source + " were processed");
+        }
+        if (dryRun) {
+            err().println("dry run: nothing was sent");
+        }
+    }
+
+    /// Fixes all ranges first, so that records which return to the source are not sent again.
+    private List<Task> plan(WeirClient client) {
+        var end =
+                beforeTimestamp == null
+                        ? StartPosition.LATEST
+                        : StartPosition.atTimestamp(
+                                Times.parse(
+                                        "--before-timestamp",
+                                        beforeTimestamp,
+                                        System.currentTimeMillis()));
+        var tasks =
+                TopicArguments.partitions(client, source, partition).stream()
+                        .map(Task::new)
+                        .toList();
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            for (var task : tasks) {
+                try {
+                    task.nextOffset =
+                            Math.max(
+                                    fromOffset,
+                                    reader.offsetOf(task.source, StartPosition.EARLIEST));
+                    task.endOffset = Math.min(beforeOffset, reader.offsetOf(task.source, end));
+                } catch (ClientException e) {
+                    task.failure = e.getMessage();
+                }
+            }
+        }
+        return tasks;
+    }
+
+    private void send(RecordResender resender, RecordFilter parsed, Task task) {
+        while (task.failure == null && task.nextOffset < task.endOffset) {
+            var result =
+                    resender.step(
+                            new RecordResender.Request(
+                                    task.source,
+                                    task.nextOffset,
+                                    task.endOffset,
+                                    parsed,
+                                    dryRun ? null : target));
+            task.nextOffset = result.nextOffset();
+            task.matched += result.matched();
+            task.sent += result.sent();
+            task.skipped += result.skipped();
+            task.failedOffsets = result.failedOffsets();
+            task.failure = result.failure().orElse(null);
+        }
+    }
+
+    private static List<String> problems(Task task) {
+        var problems = new ArrayList<String>();
+        var name = "partition " + task.source.partition();
+        if (task.skipped > 0) {
+            problems.add(
+                    name
+                            + ": "
+                            + task.skipped
+                            + " record(s) are too large for this filter; use a simpler one");
+        }
+        if (!task.failedOffsets.isEmpty()) {
+            var named =
+                    task.failedOffsets.stream()
+                            .limit(NAMED_OFFSETS_MAX)
+                            .map(String::valueOf)
+                            .collect(Collectors.joining(", "));
+            problems.add(
+                    "%s: %d record(s) failed, beginning with offset %s"
+                            .formatted(name, task.failedOffsets.size(), named));
+        }
+        if (task.failure != null) {
+            problems.add(
+                    "%s: %s; continue with --partition %d --from %d"
+                            .formatted(
+                                    name, task.failure, task.source.partition(), task.nextOffset));
+        }
+        return problems;
+    }
+
+    private void report(List<Task> tasks) {
+        if (wantsJson()) {
+            var partitions = tasks.stream().map(ResendCommand::json).toList();
+            out().println(
+                            Json.object()
+                                    .put("source", source)
+                                    .put("target", target)
+                                    .put("dryRun", dryRun)
+                                    .put("partitions", partitions));
+            return;
+        }
+        var table = new TextTable("PARTITION", "MATCHED", "SENT", "NEXT OFFSET");
+        tasks.forEach(
+                task ->
+                        table.add(
+                                task.source.partition(), task.matched, task.sent, task.nextOffset));
+        table.print(out());
+    }
+
+    private static Json json(Task task) {
+        return Json.object()
+                .put("partition", task.source.partition())
+                .put("matched", task.matched)
+                .put("sent", task.sent)
+                .put("skipped", task.skipped)
+                .put("nextOffset", task.nextOffset)
+                .put("failedOffsets", task.failedOffsets)
+                .put("failure", task.failure);
+    }
+}

@@ -1,0 +1,134 @@
+// Displays keys and values: as a one-line preview, and in full. Nothing is parsed and written again, so digits, order
+// and escapes stay as they are stored.
+import { html } from "./preact.js";
+import { tokens } from "./bytes.js";
+import { count } from "./words.js";
+
+const PREVIEW_CHARS = 2000;
+const PREVIEW_FIELDS = 14;
+const PREVIEW_FIELDS_PER_OBJECT = 4;
+const PRETTY_CHARS_MAX = 1100000;
+const PRETTY_TOKENS_MAX = 60000;
+const SHOWN_CHARS_MAX = 2000000;
+const BLOCK_CHARS = 2000;
+
+// Bidirectional overrides, embeddings and isolates reverse the text after them, so they are shown as escapes.
+export const visible = text => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, c => "\\u" + c.charCodeAt(0).toString(16));
+
+// Splits a text into pieces, { text, tag }, so that the first of the search words is highlighted.
+function highlighted(text, words = "") {
+  const wanted = words.split(/[\s"]+/).filter(Boolean).map(word => word.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+  const hit = wanted.length ? new RegExp(wanted.join("|"), "i").exec(text) : null;
+  if (!hit) return [{ text }];
+  const end = hit.index + hit[0].length;
+  return [{ text: text.slice(0, hit.index) }, { text: hit[0], tag: "mark" }, { text: text.slice(end) }];
+}
+
+const render = pieces => pieces.map(({ text, tag }) => tag ? html`<${tag}>${visible(text)}</>` : visible(text));
+
+const unquoted = text => text.replace(/^"(.*)"$/s, "$1");
+
+// The scalar fields of a JSON object as [{ path, value }]. Arrays are not entered.
+function fields(all) {
+  const found = [];
+  const path = [];
+  let arrayDepth = Infinity;
+  all.forEach(({ kind, text, depth }, i) => {
+    if (depth > arrayDepth) return;
+    arrayDepth = text === "[" ? depth : Infinity;
+    if (kind !== "name") return;
+    path.splice(depth - 1, Infinity, unquoted(text));
+    const value = all[i + 2]?.text ?? "…";
+    const next = all[i + 3];
+    if (value === "{" && next?.kind === "name") return;
+    const brackets = { "{": next ? "{}" : "{…}", "[": next?.text === "]" ? "[]" : "[…]" };
+    found.push({ path: [...path], value: value === "{" || value === "[" ? brackets[value] : unquoted(value) });
+  });
+  return found;
+}
+
+// Kafka Connect's JSON converter, which Debezium uses, puts the same schema before every payload. Returns the text
+// from the payload on, or undefined if there is no such envelope.
+function payloadOf(text) {
+  const marker = /^\s*\{\s*"schema"\s*:/.test(text) && /,\s*"payload"\s*:/.exec(text);
+  return marker ? text.slice(marker.index + marker[0].length) : undefined;
+}
+
+// One line: the first fields of a JSON object without quotes and braces, or the beginning of any other text.
+// `payload` is the beginning of an envelope's payload, which the node supplies when it has truncated the text.
+export function line(text, words, isTruncated, payload = payloadOf(text)) {
+  const shown = (payload ?? text).slice(0, PREVIEW_CHARS);
+  const isPartial = isTruncated || payload !== undefined || text.length > PREVIEW_CHARS;
+  const all = /^\s*\{/.test(shown) && tokens(shown, isPartial);
+  const perObject = new Map();
+  const chosen = (all ? fields(all) : []).filter(({ path }) => {
+    perObject.set(path[0], (perObject.get(path[0]) || 0) + 1);
+    return path.length === 1 || perObject.get(path[0]) <= PREVIEW_FIELDS_PER_OBJECT;
+  });
+  if (!chosen.length) {
+    const plain = payload === undefined ? shown : shown.replace(/\}\s*$/, "");
+    return render(highlighted(plain.length > 400 ? plain.slice(0, 400) + "…" : plain, words));
+  }
+  return render(chosen.slice(0, PREVIEW_FIELDS).flatMap(({ path, value }) =>
+    [{ text: path.join("."), tag: "small" }, ...highlighted(` ${value.slice(0, 200)} `, words)]));
+}
+
+// A JSON text with line breaks and indentation, as pieces; undefined if it is not JSON, or too large.
+export function pretty(text, words) {
+  const all = text.length <= PRETTY_CHARS_MAX && tokens(text);
+  if (!all || all.length > PRETTY_TOKENS_MAX) return undefined;
+  return all.flatMap(({ kind, text: token, depth }, i) => {
+    const previous = all[i - 1];
+    const startsLine = previous?.text === "," || (previous?.kind === "open") !== (kind === "close");
+    const indent = startsLine ? [{ text: "\n" }, { text: "  ".repeat(Math.min(depth, 40)) }] : [];
+    if (kind === "name") return [...indent, { text: token, tag: "small" }];
+    return [...indent, ...kind === "value" ? highlighted(token, words) : [{ text: token === ":" ? ": " : token }]];
+  });
+}
+
+// Where to end a block within `text`, from `from` on: after a line, else after a word, never inside a character.
+function breakpoint(text, from) {
+  const window = text.slice(from, from + BLOCK_CHARS);
+  const natural = ["\n", " "].map(c => window.lastIndexOf(c)).find(at => at >= BLOCK_CHARS / 2);
+  return from + (natural === undefined ? BLOCK_CHARS - (/[\ud800-\udbff]$/.test(window) ? 1 : 0) : natural + 1);
+}
+
+// Groups pieces into blocks of about BLOCK_CHARS characters.
+function blocks(pieces) {
+  const all = [[]];
+  let length = 0;
+  const append = (text, tag) => {
+    const last = all.at(-1).at(-1);
+    if (last && !last.tag && !tag) last.text += text;
+    else all.at(-1).push({ text, tag });
+    length += text.length;
+  };
+  const endBlock = () => {
+    all.push([]);
+    length = 0;
+  };
+  for (const { text, tag } of pieces) {
+    let from = 0;
+    while (text.length - from > BLOCK_CHARS) {
+      const to = breakpoint(text, from);
+      append(text.slice(from, to), tag);
+      endBlock();
+      from = to;
+    }
+    append(text.slice(from), tag);
+    if (length >= (text === "\n" ? BLOCK_CHARS : 2 * BLOCK_CHARS)) endBlock();
+  }
+  return all;
+}
+
+// A value in full, from a text or from pieces. Chromium needs quadratic time to lay out a line that mixes fonts,
+// as all Korean text does in a monospace font. So long text is split into blocks, and the style sheet lets the
+// browser lay out only the visible ones.
+export function LongText({ text = "", pieces, words }) {
+  const all = blocks(pieces ?? highlighted(text.slice(0, SHOWN_CHARS_MAX), words));
+  const hidden = pieces ? 0 : text.length - SHOWN_CHARS_MAX;
+  return html`<pre tabindex="0" role="region" aria-label="Value">
+    ${all.map(block => html`<span class="block">${render(block)}</span>`)}
+    ${hidden > 0 && html`<em class="block soft">${count(hidden)} more characters: use Copy or Save.</em>`}
+  </pre>`;
+}

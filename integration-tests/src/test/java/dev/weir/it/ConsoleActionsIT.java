@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerRecord;
+import dev.weir.record.Record;
+import dev.weir.record.RecordHeader;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/// Re-sending and deleting records through the console's dialogs.
+@Tag("console")
+class ConsoleActionsIT {
+
+    private static ConsoleFixture console;
+    private static ConsolePage page;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        console = ConsoleFixture.start(directory, 1);
+        page = console.page();
+    }
+
+    @AfterAll
+    static void stop() {
+        console.close();
+    }
+
+    private static void fill(String topic, int partition, int count) {
+        console.produce(
+                IntStream.range(0, count)
+                        .mapToObj(
+                                i ->
+                                        ProducerRecord.ofUtf8(topic, "record " + i)
+                                                .toPartition(partition))
+                        .toList());
+    }
+
+    @Test
+    void resendsMatchingRecordsByteForByteAndInOrder() {
+        console.createTopic("dead-letters", 2);
+        console.createTopic("retries", 1);
+        var headers =
+                List.of(
+                        RecordHeader.ofUtf8("cause", "timeout"),
+                        new RecordHeader("cause", ByteBuffer.wrap(new byte[] {-1, 0})),
+                        new RecordHeader("none", null));
+        console.produce(
+                IntStream.range(0, 300)
+                        .mapToObj(
+                                i ->
+                                        new ProducerRecord(
+                                                "dead-letters",
+                                                i % 2,
+                                                i % 5 == 0 ? null : new byte[] {-2, (byte) i},
+                                                i % 7 == 0 ? null : new byte[] {0, -1, (byte) i},
+                                                i % 3 == 0 ? headers : List.of(),
+                                                null))
+                        .toList());
+        console.load("topic?name=dead-letters&tab=records&q=timeout");
+
+        page.press("Re-send");
+        page.enter("dialog input", "missing");
+        page.press("Send 100 records");
+        Await.until(
+                "the target is reported as unknown",
+                () -> page.text("dialog [role=alert]").contains("missing"));
+        page.enter("dialog input", "retries");
+        page.awaitText("weir topic resend dead-letters retries --filter timeout");
+        page.check("resend");
+        page.press("Send 100 records");
+        page.awaitText("Sent 100 records to retries.");
+
+        var expected = new ArrayList<>(console.read("dead-letters", 0));
+        expected.addAll(console.read("dead-letters", 1));
+        expected.removeIf(record -> record.headers().isEmpty());
+        assertThat(contents(console.read("retries", 0))).isEqualTo(contents(expected));
+    }
+
+    private static List<Record> contents(List<Record> records) {
+        return records.stream()
+                .map(each -> new Record(0, 0, each.key(), each.value(), each.headers()))
+                .toList();
+    }
+
+    @Test
+    void stoppedResendReportsExactlyWhatWasSent() {
+        console.createTopic("many", 1);
+        console.createTopic("some", 1);
+        fill("many", 0, 16_000);
+        console.load("topic?name=many&tab=records");
+        page.awaitText("15999");
+        page.holdRequests("\"target\":\"some\".*\"fromOffset\":\"[1-9]");
+
+        page.press("Re-send");
+        page.enter("dialog input", "some");
+        page.press("Send 16,000 records");
+        Await.until(
+                "progress is shown",
+                () -> page.text("dialog").matches("(?s).*Sent [1-9].* so far.*"));
+        page.check("resend-running");
+        page.press("Stop");
+        page.browser().run("releaseRequests()");
+        page.awaitText("Incomplete");
+
+        int sent = console.read("some", 0).size();
+        assertThat(sent).isBetween(1, 10_000);
+        assertThat(page.text("dialog").replace(",", ""))
+                .contains(
+                        "sent " + sent + " records",
+                        "--partition 0 --from " + sent + " --before 16000");
+    }
+
+    @Test
+    void partiallyFailedResendNamesTheRecordsThatWereNotSent() {
+        console.createTopic("mixed", 2);
+        console.client()
+                .admin()
+                .createTopic(
+                        new NewTopic("small", 1, 1, Map.of("max.message.bytes", "10000")), false);
+        console.produce(
+                List.of(ProducerRecord.ofUtf8("mixed", "x".repeat(500_000)).toPartition(0)));
+        fill("mixed", 1, 3);
+        console.load("topic?name=mixed&tab=records");
+
+        page.press("Re-send");
+        page.enter("dialog input", "small");
+        page.press("Send 4 records");
+
+        page.awaitText("Incomplete: sent 3 records to small.");
+        assertThat(page.text("dialog [role=alert]")).contains("Partition 0, offset 0");
+        assertThat(console.read("small", 0)).hasSize(3);
+        page.check("resend-failed");
+    }
+
+    @Test
+    void deletesExactlyTheRecordsThatWerePreviewed() {
+        console.createTopic("old", 2);
+        fill("old", 0, 1_500);
+        fill("old", 1, 5);
+        console.load("topic?name=old&tab=records&live=off");
+
+        page.press("Delete…");
+        page.enter("dialog select", "offset");
+        page.awaitText("Choose one partition");
+        page.enter("dialog [aria-label=Partitions]", "0");
+        page.enter("dialog input", "1200");
+        page.awaitText("0 to 1199");
+        assertThat(page.text("dialog .cmd"))
+                .isEqualTo("weir topic delete-records old --partition 0 --before 1200");
+        page.check("delete-records");
+        page.press("Delete 1,200 records");
+        page.awaitText("Deleted 1,200 records.");
+        assertThat(console.read("old", 0)).hasSize(300);
+        page.press("Close");
+
+        page.press("Delete…");
+        page.enter("dialog input", "2999-01-01 00:00");
+        page.awaitText("in the future");
+        page.enter("dialog select", "all");
+        page.awaitText("Delete 305 records");
+        fill("old", 1, 1);
+        page.press("Delete 305 records");
+        page.awaitText("Deleted 305 records.");
+
+        page.awaitText("1 in all");
+        assertThat(console.read("old", 1)).extracting(Record::offset).containsExactly(5L);
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import dev.weir.client.FetchedRecord;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.record.Record;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// A cluster whose first node serves the console and metrics, with a client and a browser.
+record ConsoleFixture(
+        Cluster cluster, WeirClient client, ConsolePage page, int port, int metricsPort)
+        implements AutoCloseable {
+
+    static ConsoleFixture start(Path directory, int nodes) {
+        int port = Cluster.freePort();
+        int metricsPort = Cluster.freePort();
+        var lines =
+                "console.address=127.0.0.1:%d\nconsole.hosts=ops.example\nmetrics.address=127.0.0.1:%d"
+                        .formatted(port, metricsPort);
+        var cluster = Cluster.start(directory, nodes, ConsolePage.firstNodeWith(lines));
+        return new ConsoleFixture(
+                cluster, cluster.connect(), new ConsolePage(Browser.start()), port, metricsPort);
+    }
+
+    /// Loads the console at `address` in a desktop-sized window.
+    void load(String address) {
+        page.browser().size(1280, 800);
+        page.load(port, address);
+    }
+
+    /// Creates a topic with one replica per partition.
+    void createTopic(String name, int partitions) {
+        client.admin().createTopic(new NewTopic(name, partitions, 1, Map.of()), false);
+    }
+
+    /// Sends the records in order, and waits for all acknowledgements.
+    void produce(List<ProducerRecord> records) {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            records.stream().map(producer::send).toList().forEach(CompletableFuture::join);
+        }
+    }
+
+    /// All records that the partition has now.
+    List<Record> read(String topic, int partition) {
+        var id = new TopicPartition(topic, partition);
+        var records = new ArrayList<Record>();
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            long count =
+                    reader.offsetOf(id, StartPosition.LATEST)
+                            - reader.offsetOf(id, StartPosition.EARLIEST);
+            reader.assign(id, StartPosition.EARLIEST);
+            Await.until(
+                    "all of " + id + " is read",
+                    () -> {
+                        reader.poll(Duration.ofMillis(100)).stream()
+                                .map(FetchedRecord::record)
+                                .forEach(records::add);
+                        return records.size() >= count;
+                    });
+        }
+        return records;
+    }
+
+    @Override
+    public void close() {
+        try (cluster;
+                client) {
+            page.browser().close();
+        }
+    }
+}

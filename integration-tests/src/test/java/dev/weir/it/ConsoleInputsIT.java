@@ -1,0 +1,413 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpServer;
+
+import dev.weir.client.Consumer;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.TopicPartition;
+import dev.weir.record.RecordHeader;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLEncoder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/// The console in a browser with difficult records, names and filters, and foreign web pages.
+@Tag("console")
+class ConsoleInputsIT {
+
+    private static ConsoleFixture console;
+    private static ConsolePage page;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        console = ConsoleFixture.start(directory, 1);
+        page = console.page();
+    }
+
+    @AfterAll
+    static void stop() {
+        console.close();
+    }
+
+    private static ProducerRecord record(String topic, String key, String value) {
+        return ProducerRecord.of(topic, key.getBytes(UTF_8), value.getBytes(UTF_8));
+    }
+
+    private static String records(String topic, String filter) {
+        return "topic?name=" + topic + "&tab=records&q=" + URLEncoder.encode(filter, UTF_8);
+    }
+
+    @Test
+    void matchesAppearWhileOtherPartitionsAreSearchedAndSurviveStop() {
+        console.createTopic("logs", 8);
+        console.produce(
+                List.of(
+                        ProducerRecord.ofUtf8("logs", "an older needle").toPartition(0),
+                        ProducerRecord.ofUtf8("logs", "the needle of today").toPartition(7)));
+        console.load("topics");
+        page.holdRequests("\"partition\":0,\"filter\"");
+        page.captureDownloads();
+
+        page.show(records("logs", "needle"));
+        page.awaitText("the needle of today");
+        page.press("Stop");
+        page.awaitText("Earlier");
+
+        assertThat(page.text("main"))
+                .contains("the needle of today", "1 found so far")
+                .doesNotContain("Nothing matches");
+        page.check("search-stopped");
+
+        page.press("Export");
+        page.awaitText("Save the file");
+        page.press("Save the file");
+        Await.until("the export has a match", () -> page.text("dialog").contains("1 found"));
+        page.press("Stop and save");
+        assertThat(page.download()).contains("the needle of today").doesNotContain("older");
+        page.awaitText("Saved 1 record. The search was stopped");
+        page.press("Close");
+
+        page.browser().run("releaseRequests()");
+        page.press("Earlier");
+        page.awaitText("2 in all");
+        assertThat(page.text(".records tbody")).containsSubsequence("today", "older");
+    }
+
+    @Test
+    void pagesAndExportsMergeAllPartitionsNewestFirst() {
+        console.createTopic("merged", 7);
+        long startMs = System.currentTimeMillis() - 10_000;
+        console.produce(
+                IntStream.range(0, 700)
+                        .mapToObj(
+                                i ->
+                                        new ProducerRecord(
+                                                "merged",
+                                                i < 300 ? 0 : i % 7,
+                                                null,
+                                                ("n" + i + ";").getBytes(UTF_8),
+                                                List.of(),
+                                                startMs + i))
+                        .toList());
+        var newestFirst = IntStream.range(0, 700).mapToObj(i -> "n" + (699 - i) + ";").toList();
+        console.load(records("merged", ""));
+        page.captureDownloads();
+
+        page.press("Earlier");
+        page.awaitText("n600;");
+        assertThat(page.text(".records tbody"))
+                .containsSubsequence(newestFirst.subList(0, 100))
+                .doesNotContain("n599;");
+
+        page.press("Export");
+        page.press("Save the file");
+        assertThat(page.download()).containsSubsequence(newestFirst).hasLineCount(702);
+    }
+
+    /// Opens the only record, and returns the time until its end is in a frame that was painted.
+    private static Duration timeToOpen(String topic, String value) {
+        console.createTopic(topic, 1);
+        console.produce(List.of(ProducerRecord.ofUtf8(topic, value)));
+        console.load(records(topic, ""));
+        page.awaitText("1 in all");
+        var elapsedMs =
+                page.browser()
+                        .runLong(
+                                """
+                                const done = arguments[0], start = performance.now();
+                                const look = () => document.querySelector("pre")?.textContent.includes("THE END")
+                                  ? setTimeout(() => done(String(Math.round(performance.now() - start))))
+                                  : requestAnimationFrame(look);
+                                document.querySelector(".records tbody button").click();
+                                requestAnimationFrame(look);
+                                """);
+        return Duration.ofMillis(Long.parseLong(elapsedMs));
+    }
+
+    @Test
+    void longKoreanTextOpensWithinASecond() {
+        var sentence = "릴리스 노트: consumer group 재조정이 빨라졌습니다. ";
+        var body = sentence.repeat(3_500) + "THE END";
+        assertThat(body.length()).isGreaterThan(120_000);
+
+        assertThat(timeToOpen("korean", "{\"body\": \"" + body + "\"}"))
+                .isLessThan(Duration.ofSeconds(1));
+        assertThat(
+                        page.isTrue(
+                                "document.querySelector('pre').textContent.includes(arguments[0])",
+                                body))
+                .isTrue();
+        page.check("korean");
+
+        assertThat(
+                        timeToOpen(
+                                "korean-900k",
+                                "{\"body\": \"" + sentence.repeat(14_000) + "THE END\"}"))
+                .isLessThan(Duration.ofSeconds(5));
+        assertThat(timeToOpen("unbroken", "한a😀".repeat(110_000) + "THE END"))
+                .isLessThan(Duration.ofSeconds(5));
+        assertThat(
+                        page.isTrue(
+                                "[...document.querySelectorAll('.block')].every(b =>"
+                                        + " b.textContent.isWellFormed())"))
+                .isTrue();
+    }
+
+    @Test
+    void longKeysAndHeadersDoNotHideValues() {
+        console.createTopic("keys", 1);
+        var key =
+                "tenant=acme-production-eu-central-1;customer=f8b73f65-c970-4962-9618-dde48015db08;order=a486fd11-826b-4a00-9d46-1d600273837d;line=1";
+        var headers =
+                new ArrayList<>(List.of(RecordHeader.ofUtf8("h".repeat(200), "v".repeat(200))));
+        headers.addAll(Collections.nCopies(2_000, RecordHeader.ofUtf8("retry", "again")));
+        console.produce(
+                List.of(
+                        record("keys", key, "{\"op\":\"u\"}"),
+                        new ProducerRecord(
+                                "keys",
+                                0,
+                                key.getBytes(UTF_8),
+                                "{\"op\":\"d\"}".getBytes(UTF_8),
+                                headers,
+                                null)));
+
+        console.load(records("keys", ""));
+        page.awaitText("2 in all");
+        assertThat(page.isTrue("document.querySelector('.records td.fill').clientWidth > 400"))
+                .isTrue();
+        page.show(records("keys", "") + "&open=0:1");
+
+        page.awaitText("2,001 headers in all");
+        assertThat(page.text(".inside dl")).containsSubsequence("retry", "again", "retry", "again");
+        page.check("long-key");
+    }
+
+    @Test
+    void previewsShowPayloadsTruncatedTextAndDirectionOverrides() {
+        console.createTopic("previews", 1);
+        var envelope = "{\"schema\":{\"type\":\"struct\",\"name\":\"%s\"},\"payload\":%s}";
+        var records = new ArrayList<ProducerRecord>();
+        for (int id : List.of(1001, 1002)) {
+            var change =
+                    "{\"before\":null,\"after\":{\"id\":%d,\"tags\":[{\"a\":1}]},\"source\":{\"db\":\"shop\"},\"op\":\"c\"}"
+                            .formatted(id);
+            records.add(
+                    record(
+                            "previews",
+                            envelope.formatted("Key", "{\"id\":" + id + "}"),
+                            envelope.formatted("x".repeat(id == 1001 ? 10 : 5_000), change)));
+        }
+        records.add(
+                record(
+                        "previews",
+                        "cut",
+                        "{\"text\":\"It begins here" + " and goes on".repeat(500) + "\"}"));
+        records.add(record("previews", "bidi", "invoice\u202efdp.exe"));
+        console.produce(records);
+
+        console.load(records("previews", ""));
+        page.awaitText("4 in all");
+
+        assertThat(page.text(".records tbody"))
+                .contains(
+                        "id 1001",
+                        "after.id 1001 after.tags […] source.db shop op c",
+                        "after.id 1002",
+                        "text It begins here",
+                        "invoice\\u202efdp.exe")
+                .doesNotContain("schema");
+        page.check("previews");
+    }
+
+    @Test
+    void longGroupAndMemberNamesDoNotHideColumns() {
+        console.createTopic("invoices", 6);
+        var group = "connect-" + "inventory-postgres-to-warehouse-".repeat(3);
+        var members = new ArrayList<Consumer>();
+        try {
+            for (var name : List.of("billing-worker-1", "consumer-" + group + "1")) {
+                members.add(
+                        console.client()
+                                .consumer(
+                                        ConsumerConfig.builder(group)
+                                                .topics("invoices")
+                                                .instanceId(name)
+                                                .build()));
+            }
+            Await.until(
+                    "both members have joined",
+                    () -> {
+                        members.forEach(member -> member.poll(Duration.ofMillis(50)));
+                        return members.stream().allMatch(member -> member.assignment().size() == 3);
+                    });
+            console.load("groups");
+            for (int width : List.of(1280, 390)) {
+                page.browser().size(width, 800);
+                page.show("groups");
+                page.awaitText(group);
+                page.check("long-group-" + width);
+                page.show("group?name=" + group);
+                page.awaitText("billing-worker-1");
+                page.check("long-members-" + width);
+            }
+            assertThat(page.text(".foot")).as("the time zone on a phone").contains("UTC");
+        } finally {
+            members.forEach(Consumer::close);
+        }
+    }
+
+    @Test
+    void overviewShowsTheWorstLateGroupsAndNamesTheirMembers() {
+        var members = new ArrayList<Consumer>();
+        try {
+            for (int i = 1; i <= 5; i++) {
+                var name = "late-" + i;
+                console.createTopic(name, 1);
+                long timeMs = System.currentTimeMillis() - Duration.ofMinutes(20L * i).toMillis();
+                console.produce(
+                        List.of(new ProducerRecord(name, 0, null, new byte[1], List.of(), timeMs)));
+                console.client().admin().setOffsets(name, Map.of(new TopicPartition(name, 0), 0L));
+                members.add(
+                        console.client()
+                                .consumer(
+                                        ConsumerConfig.builder(name)
+                                                .topics(name)
+                                                .instanceId("billing-worker-" + i)
+                                                .build()));
+            }
+            console.load("overview");
+
+            page.awaitText("2 more groups are behind");
+            page.awaitText("Member billing-worker-5 (...");
+            assertThat(page.text(".find"))
+                    .containsSubsequence("late-5 is", "late-4 is", "late-3 is")
+                    .doesNotContain("late-2");
+            page.check("late-groups");
+        } finally {
+            members.forEach(Consumer::close);
+        }
+    }
+
+    @Test
+    void paceChartIsScaledToRecentRatesInsteadOfAnOldBurst() {
+        console.load("overview");
+
+        var ceiling =
+                page.browser()
+                        .runLong(
+                                """
+                                const arrived = [400, ...Array(20).fill(15)], handled = Array(21).fill(5);
+                                import("./group.js").then(module => arguments[0](String(module.paceCeiling([arrived, handled]))));
+                                """);
+
+        assertThat(ceiling).isEqualTo("45");
+    }
+
+    @Test
+    void goToRanksTheClosestNameFirst() {
+        console.createTopic("shipping-events", 1);
+        console.createTopic("old-shipping", 1);
+        console.client()
+                .admin()
+                .setOffsets("shipping", Map.of(new TopicPartition("old-shipping", 0), 0L));
+        console.load("groups");
+        page.awaitText("shipping");
+
+        page.browser().run("document.querySelector('[data-find]').click()");
+        page.enter("dialog input", "ship");
+
+        Await.until(
+                "the group comes first",
+                () ->
+                        page.text("dialog table")
+                                .matches(
+                                        "shipping\\s+group\\s+shipping-events\\s+topic\\s+old-shipping\\s+topic\\s*"));
+    }
+
+    @Test
+    void hugeNumbersAndExpensiveFiltersGetAnAnswer() {
+        console.createTopic("numbers", 1);
+        console.produce(
+                List.of(
+                        record("numbers", "small", "{\"n\":6}"),
+                        record("numbers", "huge", "{\"n\":1" + "7".repeat(900_000) + "}")));
+
+        console.load(records("numbers", "value.n > 5"));
+        page.awaitText("2 in all");
+
+        page.show(records("numbers", "/7{1,900}x/"));
+        page.awaitText("not searched: 1 record");
+        assertThat(page.text("main")).doesNotContain("Nothing matches");
+
+        page.show(records("numbers", "/(((a{100}){100}){100}){100}/"));
+        page.awaitText("filter is too complex");
+    }
+
+    @Test
+    void foreignPagesCannotMakeTheNodeWork() throws IOException {
+        var foreign =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        foreign.createContext(
+                "/",
+                exchange -> {
+                    try (exchange) {
+                        exchange.getResponseHeaders().set("Content-Type", "text/html");
+                        exchange.sendResponseHeaders(200, 0);
+                        exchange.getResponseBody().write("<h1>cats</h1>".getBytes(UTF_8));
+                    }
+                });
+        foreign.start();
+        var events =
+                "/events?topic=x&filter="
+                        + URLEncoder.encode("/(((a{100}){100}){100}){100}/", UTF_8);
+        try {
+            // Over plain HTTP, the browser sends Sec-Fetch-Site to the address but not to the name.
+            for (var host : List.of("127.0.0.1", "ops.example")) {
+                var origin = "http://" + host + ":" + console.port();
+                page.browser().open("http://evil.example:" + foreign.getAddress().getPort());
+                page.browser().run("location = arguments[0]", origin + "/#nodes");
+                page.awaitText("Live, from node 1");
+
+                page.browser().open("http://evil.example:" + foreign.getAddress().getPort());
+                page.browser()
+                        .runLong(
+                                """
+                                const frame = Object.assign(document.createElement("iframe"), { src: arguments[0] });
+                                frame.onload = () => arguments[1]("loaded");
+                                document.body.append(frame);
+                                """,
+                                origin + events);
+                page.browser().run("location = arguments[0]", origin + events);
+                page.awaitText("pages of another origin may not call");
+            }
+        } finally {
+            foreign.stop(0);
+        }
+
+        page.browser().open("http://evil.example:" + console.metricsPort() + "/metrics");
+        page.awaitText("does not know the name evil.example");
+        page.browser().open("http://127.0.0.1:" + console.metricsPort() + "/metrics");
+        page.awaitText("jvm_memory_used_bytes");
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.TopicPartition;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/// The console in a browser while some partitions of a topic have no leader.
+@Tag("console")
+class ConsoleOfflinePartitionIT {
+
+    private static ConsoleFixture console;
+    private static ConsolePage page;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        console = ConsoleFixture.start(directory, 3);
+        page = console.page();
+    }
+
+    @AfterAll
+    static void stop() {
+        console.close();
+    }
+
+    @Test
+    void availablePartitionsAreListedWatchedExportedResetResentAndDeleted() {
+        var client = console.client();
+        console.cluster().awaitServing(client);
+        console.createTopic("single", 6);
+        console.cluster().createTopic(client, "copies", 1);
+        console.produce(
+                IntStream.range(0, 6)
+                        .mapToObj(
+                                i -> ProducerRecord.ofUtf8("single", "record " + i).toPartition(i))
+                        .toList());
+        var online =
+                IntStream.range(0, 6)
+                        .filter(i -> console.cluster().leader(client, "single", i) != 3)
+                        .boxed()
+                        .toList();
+        assertThat(online).hasSize(4);
+        var first = new TopicPartition("single", online.getFirst());
+        client.admin().setOffsets("readers", Map.of(first, 1L));
+        console.load("overview");
+        console.cluster().node(3).kill();
+        page.awaitText("2 partitions have no leader");
+        page.captureDownloads();
+
+        page.show("topic?name=single&tab=records");
+        page.awaitText("are missing from this list");
+        page.awaitText("4 found.");
+        page.awaitText("Live, from node 1");
+        console.produce(
+                List.of(
+                        ProducerRecord.ofUtf8("single", "just arrived")
+                                .toPartition(first.partition())));
+        page.awaitText("just arrived");
+        page.check("offline-partitions");
+
+        page.press("Export");
+        page.press("Save the file");
+        assertThat(page.download()).hasLineCount(5 + 2);
+        page.awaitText("are incomplete in the file");
+        page.press("Close");
+
+        page.press("Re-send");
+        page.enter("dialog input", "copies");
+        page.press("Send 5 records");
+        page.awaitText("Incomplete: sent 5 records to copies.");
+        assertThat(page.text("dialog")).contains("are left out");
+        page.press("Close");
+
+        page.show("group?name=readers");
+        page.awaitText("single");
+        page.press("Reset offsets");
+        page.awaitText("are left out");
+        page.check("offline-reset");
+        page.press("Read 1 again");
+        Await.until(
+                "the offset is reset",
+                () ->
+                        client.admin().describeGroup("readers").partitions().stream()
+                                .anyMatch(
+                                        each ->
+                                                each.partition().equals(first)
+                                                        && each.committedOffset().orElse(-1) == 0));
+
+        page.show("topic?name=single&tab=records");
+        page.press("Delete…");
+        page.enter("dialog select", "all");
+        page.press("Delete 5 records");
+        page.awaitText("Deleted 5 records.");
+        assertThat(page.text("dialog")).contains("are unchanged");
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Operates the console in a [Browser]. Not thread-safe.
+record ConsolePage(Browser browser) {
+
+    /// Places nodes on loopback, with additional configuration `lines` for node 1.
+    static Cluster.Place firstNodeWith(String lines) {
+        return new Cluster.Place() {
+            @Override
+            public String host(int node) {
+                return "127.0.0.1";
+            }
+
+            @Override
+            public List<String> prefix(int node) {
+                return List.of();
+            }
+
+            @Override
+            public String lines(int node) {
+                return node == 1 ? lines : "console=false";
+            }
+        };
+    }
+
+    /// Loads the console anew at `page`, the part of the address after `#`.
+    void load(int port, String page) {
+        browser.open("about:blank");
+        browser.open("http://127.0.0.1:" + port + "/#" + page);
+    }
+
+    void show(String page) {
+        browser.run("location.hash = arguments[0]", "#" + page);
+    }
+
+    /// The rendered text of the first element that matches; empty if there is none.
+    String text(String selector) {
+        return browser.run(
+                "return document.querySelector(arguments[0])?.innerText ?? ''", selector);
+    }
+
+    boolean isTrue(String expression, String... arguments) {
+        return Boolean.parseBoolean(
+                browser.run("return String(!!(" + expression + "))", arguments));
+    }
+
+    void awaitText(String text) {
+        try {
+            Await.until(
+                    "the page says: " + text,
+                    () -> isTrue("document.body.innerText.includes(arguments[0])", text));
+        } catch (AssertionError e) {
+            throw new AssertionError("missing: " + text + "\n" + text("body") + browser.log(), e);
+        }
+    }
+
+    /// Clicks the first enabled button or link whose text begins with `text`, as soon as there is
+    /// one. If a dialog is open, only its buttons count.
+    void press(String text) {
+        var script =
+                """
+                const scope = document.querySelector("dialog[open]") ?? document.querySelector("main");
+                const found = [...scope?.querySelectorAll("button:enabled, a") ?? []]
+                  .find(each => each.textContent.trim().startsWith(arguments[0]));
+                found?.click();
+                return String(!!found);
+                """;
+        Await.until("there is " + text, () -> Boolean.parseBoolean(browser.run(script, text)));
+    }
+
+    /// Sets the value of an input or a select, as soon as there is one.
+    void enter(String selector, String value) {
+        Await.until(
+                "there is " + selector,
+                () -> isTrue("document.querySelector(arguments[0])", selector));
+        browser.run(
+                """
+                const field = document.querySelector(arguments[0]);
+                field.value = arguments[1];
+                for (const type of ["input", "change"]) field.dispatchEvent(new Event(type));
+                """,
+                selector,
+                value);
+    }
+
+    /// Delays the page's requests whose body matches `regex` until `releaseRequests()` is called in
+    /// the page, as a slow network would.
+    void holdRequests(String regex) {
+        browser.run(
+                """
+                const original = fetch, held = new RegExp(arguments[0]);
+                const released = new Promise(resolve => { window.releaseRequests = resolve; });
+                window.fetch = async (path, options) => {
+                  if (held.test(options?.body)) {
+                    const aborted = new Promise(resolve => options.signal?.addEventListener("abort", resolve));
+                    await Promise.race([released, aborted]);
+                  }
+                  return original(path, options);
+                };
+                """,
+                regex);
+    }
+
+    /// Keeps downloads in the page, for [#download], instead of saving them.
+    void captureDownloads() {
+        browser.run(
+                """
+                URL.createObjectURL = blob => { window.downloaded = blob; return ""; };
+                HTMLAnchorElement.prototype.click = () => {};
+                """);
+    }
+
+    String download() {
+        Await.until("a file is saved", () -> isTrue("window.downloaded"));
+        return browser.runLong("downloaded.text().then(arguments[0])");
+    }
+
+    /// Asserts that axe-core finds no violation and nothing scrolls sideways, and saves a
+    /// screenshot as `target/console/NAME.png`.
+    void check(String name) {
+        browser.picture(Path.of("target/console", name + ".png"));
+        if (!isTrue("window.axe")) {
+            browser.run(axe());
+        }
+        var violations =
+                browser.runLong(
+                        """
+                        const done = arguments[0];
+                        const describe = v => `${v.id}: ${v.nodes[0].target} ${v.nodes[0].failureSummary}`;
+                        axe.run(document, { resultTypes: ["violations"] }).then(
+                          all => done(all.violations.map(describe).join("; ")),
+                          error => done(String(error)));
+                        """);
+        assertThat(violations).as(name).isEmpty();
+        var overflowing =
+                browser.run(
+                        """
+                        return [...document.querySelectorAll("html, .panel, dialog[open]")]
+                          .filter(each => each.scrollWidth > each.clientWidth + 1)
+                          .map(each => each.innerText.slice(0, 60)).join("; ");
+                        """);
+        assertThat(overflowing).as("too wide in " + name).isEmpty();
+    }
+
+    private static String axe() {
+        try (var in = ConsolePage.class.getResourceAsStream("/axe.min.js")) {
+            assertThat(in).as("axe-core, which the profile `console` brings").isNotNull();
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
