@@ -20,8 +20,41 @@ final class LogRemovals {
 
     private final LogContents log;
 
+    /// Wall time of the first retention check with a trusted clock, or 0. No segment without
+    /// timestamps counts as older, because the log may have been opened while the clock was behind.
+    private long firstCheckMs;
+
     LogRemovals(LogContents log) {
         this.log = log;
+    }
+
+    /// Returns the end offset of the leading segments that have no record timestamps and were last
+    /// appended to more than `retention.ms` ago, or 0 if there are none.
+    ///
+    /// Kafka uses the file's modification time for such segments. That time is not stored here, so
+    /// an upper bound is used: when a later segment was created, or else when the log was last
+    /// appended to or opened.
+    long untimedExpiredEnd(long nowMs) {
+        long ageMs = log.config.retention().ageMs();
+        long untimedEnd = 0;
+        long expiredEnd = 0;
+        if (firstCheckMs == 0) {
+            firstCheckMs = nowMs;
+        }
+        if (ageMs < 0 || nowMs - firstCheckMs <= ageMs) {
+            return 0;
+        }
+        for (var segment : log.segments.all()) {
+            // Recovered and compacted segments have no creation time.
+            if (segment.createdMs() > 0 && nowMs - segment.createdMs() > ageMs) {
+                expiredEnd = untimedEnd;
+            }
+            if (segment.maxTimestampMs() >= 0) {
+                break;
+            }
+            untimedEnd = segment.endOffset();
+        }
+        return nowMs - log.lastNowMs > ageMs ? untimedEnd : expiredEnd;
     }
 
     void raiseTo(long offset) {

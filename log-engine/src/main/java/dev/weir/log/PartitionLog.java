@@ -256,16 +256,17 @@ public final class PartitionLog implements AutoCloseable {
         return flushes.complete(ticket);
     }
 
-    /// Where the log may begin by its retention, and by what was deleted. Changes nothing.
+    /// Where the log may begin by its retention, and by what was deleted. Removes nothing.
     ///
     /// @param deletedEnd exclusive end of what somebody had deleted; only whole segments go
     /// @param limitOffset exclusive: what lies above it is kept in any case
     /// @param nowMs wall time
     /// @return at or above the log start offset
     public long retainedFrom(long deletedEnd, long limitOffset, long nowMs) {
+        long expiredEnd = Math.max(deletedEnd, removals.untimedExpiredEnd(nowMs));
         return Math.max(
                 log.startOffset,
-                log.config.retention().startOffset(segments(), deletedEnd, limitOffset, nowMs));
+                log.config.retention().startOffset(segments(), expiredEnd, limitOffset, nowMs));
     }
 
     /// Shows nothing below an offset any more. Not durable, and nothing is removed: for that

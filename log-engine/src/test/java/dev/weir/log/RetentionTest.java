@@ -3,7 +3,11 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.log.compaction.Compaction;
 import dev.weir.log.segment.SegmentInfo;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
 
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +70,29 @@ class RetentionTest {
         assertThat(Retention.FOREVER.startOffset(SEGMENTS, 29, NO_LIMIT, 0)).isEqualTo(20);
         assertThat(Retention.FOREVER.startOffset(SEGMENTS, 30, NO_LIMIT, 0)).isEqualTo(30);
         assertThat(Retention.FOREVER.startOffset(SEGMENTS, 30, 20, 0)).isEqualTo(20);
+    }
+
+    @Test
+    void segmentsWithoutTimestampsExpireByTheTimeOfTheirAppends() {
+        var directory = LogFixture.formatted(new SimulatedDisk(), Path.of("/data")).open();
+        var config = new LogConfig(1, 1L << 40, 300, true, new Retention(500, -1), Compaction.OFF);
+        var log = PartitionLog.open(directory, LogFixture.PARTITION, config, 0);
+        for (long appendMs : List.of(1_000L, 2_000L, 3_000L)) {
+            var builder = new RecordBatchBuilder(Compression.NONE, 1 << 10);
+            builder.tryAppend(-1, (byte[]) null, new byte[1], List.of());
+            log.append(builder.build(), 0, appendMs);
+        }
+
+        assertThat(log.retainedFrom(0, NO_LIMIT, 1_500)).isZero();
+        assertThat(log.retainedFrom(0, NO_LIMIT, 2_501)).isEqualTo(1);
+        assertThat(log.retainedFrom(0, NO_LIMIT, 3_500)).isEqualTo(1);
+        assertThat(log.retainedFrom(0, NO_LIMIT, 3_501)).isEqualTo(3);
+
+        LogFixture.flush(log);
+        log.close();
+        var openedWithWrongClock = PartitionLog.open(directory, LogFixture.PARTITION, config, 1);
+        assertThat(openedWithWrongClock.retainedFrom(0, NO_LIMIT, 3_100)).isZero();
+        assertThat(openedWithWrongClock.retainedFrom(0, NO_LIMIT, 3_601)).isEqualTo(3);
     }
 
     @Test
