@@ -185,6 +185,19 @@ tests:
             exp_annotations:
               runbook: docs/runbook.md#weirclockwrong
               summary: 'The clock of node-1 cannot be right'
+  - name: WeirGcOverloaded
+    interval: 1m
+    input_series:
+      - {series: 'weir_node_gc_overloaded{instance="node-1"}', values: '0 1x10'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirGcOverloaded, exp_alerts: []}
+      - eval_time: 2m
+        alertname: WeirGcOverloaded
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: node-1}
+            exp_annotations:
+              runbook: docs/runbook.md#weirgcoverloaded
+              summary: 'node-1 is stuck in garbage collection'
   - name: WeirConnectionsRefused
     interval: 1m
     input_series:

@@ -106,6 +106,12 @@ groups:
         annotations:
           summary: 'The clock of {{ $labels.instance }} cannot be right'
           runbook: docs/runbook.md#weirclockwrong
+      - alert: WeirGcOverloaded
+        expr: weir_node_gc_overloaded > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is stuck in garbage collection'
+          runbook: docs/runbook.md#weirgcoverloaded
       - alert: WeirConnectionsRefused
         expr: increase(weir_connection_refusals_total[5m]) > 0
         labels: {severity: warning}

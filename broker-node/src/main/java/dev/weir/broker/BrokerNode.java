@@ -10,6 +10,7 @@ import dev.weir.broker.grpc.ServerIdentity;
 import dev.weir.broker.grpc.fetch.CopyReads;
 import dev.weir.broker.lifecycle.ClusterMembership;
 import dev.weir.broker.lifecycle.ControllerRequests;
+import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.lifecycle.WorkAge;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
@@ -76,6 +77,7 @@ public final class BrokerNode implements AutoCloseable {
     private final NodeState state = new NodeState();
     private final NodeMetrics metrics = new NodeMetrics();
     private final AssignedOffset followed = new AssignedOffset();
+    private final GcMonitor gc = new GcMonitor();
     private final StopOrder parts = new StopOrder();
     private final NodeServices.Budgets budgets;
 
@@ -188,7 +190,7 @@ public final class BrokerNode implements AutoCloseable {
         var replication = replication(data, links, metadata.channels(), loop);
         links.readFrom(new CopyReads(forwarding(metadata.channels(), replication))::read);
         NodeGauges.register(
-                metrics, new NodeGauges.Sources(state, data, source, followed, workAge));
+                metrics, new NodeGauges.Sources(state, data, source, followed, workAge, gc));
         services = services(data, source, forwarding(metadata.channels(), replication));
         parts.add(Part.SERVICES, services::close);
         NodeGauges.registerBudgets(metrics, services.budgets());
@@ -285,6 +287,7 @@ public final class BrokerNode implements AutoCloseable {
                         data.partitions(),
                         followed,
                         data::oldestFlushMs,
+                        gc::isOverloaded,
                         producerIds,
                         groups,
                         Authorizer.ALLOW_ALL,
@@ -336,6 +339,7 @@ public final class BrokerNode implements AutoCloseable {
                                 workAge,
                                 workAge::deafMs,
                                 () -> data.clock().doubt().isPresent(),
+                                gc::pressure,
                                 offset -> {
                                     data.registered(offset);
                                     feed.begin(offset);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeState;
@@ -29,13 +30,15 @@ final class NodeGauges {
             DataDirectories data,
             MetadataSource metadata,
             AssignedOffset followed,
-            LongSupplier workAgeMs) {}
+            LongSupplier workAgeMs,
+            GcMonitor gc) {}
 
     static void register(NodeMetrics metrics, Sources from) {
         metrics.gauge(
                 NodeMetric.NODE_READY, () -> from.state.stage() == NodeState.Stage.READY ? 1 : 0);
         metrics.gauge(
                 NodeMetric.CLOCK_DOUBTED, () -> from.data.clock().doubt().isPresent() ? 1 : 0);
+        metrics.gauge(NodeMetric.GC_OVERLOADED, () -> from.gc.isOverloaded() ? 1 : 0);
         metrics.gauge(NodeMetric.FLUSH_OLDEST, () -> from.data.oldestFlushMs() / 1_000.0);
         metrics.gauge(NodeMetric.WORK_OLDEST, () -> from.workAgeMs.getAsLong() / 1_000.0);
         metrics.gauge(NodeMetric.DIRECTORY_FAILED, from.data::failed);

@@ -67,6 +67,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -118,6 +119,7 @@ public final class NodeServices implements AutoCloseable {
             PartitionRegistry partitions,
             AssignedOffset followed,
             LongSupplier oldestFlushMs,
+            BooleanSupplier isGcOverloaded,
             ProducerIds producerIds,
             GroupCoordinators groups,
             Authorizer authorizer,

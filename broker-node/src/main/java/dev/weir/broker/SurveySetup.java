@@ -38,6 +38,7 @@ final class SurveySetup {
                         parts.identity().version(),
                         ManagementFactory.getRuntimeMXBean().getStartTime(),
                         parts.identity()::clockDoubt,
+                        parts.isGcOverloaded(),
                         directories(parts.config()),
                         parts.partitions(),
                         parts.groups(),

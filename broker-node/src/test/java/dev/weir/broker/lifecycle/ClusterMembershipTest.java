@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.name.Endpoint;
 
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ class ClusterMembershipTest {
                                 () -> 0,
                                 () -> 0,
                                 () -> false,
+                                () -> GcPressure.NORMAL,
                                 _ -> {},
                                 () -> "no quorum",
                                 _ -> {}))) {

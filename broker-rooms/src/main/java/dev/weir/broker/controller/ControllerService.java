@@ -15,6 +15,7 @@ import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.controller.wire.CommandCodec;
 import dev.weir.metadata.controller.wire.OutcomeCodec;
@@ -166,7 +167,12 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                                 ProtoValues.natural(beat.getMetadataOffset(), "metadata offset"),
                                 ProtoValues.natural(beat.getOldestWorkMs(), "work age"),
                                 beat.getClockDoubted(),
-                                ProtoValues.natural(beat.getDeafMs(), "deaf time")));
+                                ProtoValues.natural(beat.getDeafMs(), "deaf time"),
+                                switch (beat.getGcPressure()) {
+                                    case GC_PRESSURE_NORMAL -> GcPressure.NORMAL;
+                                    case GC_PRESSURE_ELEVATED, UNRECOGNIZED -> GcPressure.ELEVATED;
+                                    case GC_PRESSURE_OVERLOADED -> GcPressure.OVERLOADED;
+                                }));
             }
         }
 

@@ -3,6 +3,7 @@ package dev.weir.broker.controller;
 
 import dev.weir.api.internal.v1.BrokerBeat;
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
+import dev.weir.api.internal.v1.GcPressure;
 import dev.weir.api.internal.v1.NotController;
 import dev.weir.api.internal.v1.OpenBrokerSession;
 import dev.weir.api.internal.v1.SessionRequest;
@@ -98,6 +99,12 @@ final class RemoteSession implements BrokerSession {
                         .setMetadataOffset(beat.metadataOffset())
                         .setOldestWorkMs(beat.oldestWorkMs())
                         .setClockDoubted(beat.isClockDoubted())
+                        .setGcPressure(
+                                switch (beat.gcPressure()) {
+                                    case NORMAL -> GcPressure.GC_PRESSURE_NORMAL;
+                                    case ELEVATED -> GcPressure.GC_PRESSURE_ELEVATED;
+                                    case OVERLOADED -> GcPressure.GC_PRESSURE_OVERLOADED;
+                                })
                         .setDeafMs(beat.deafMs())
                         .build();
         if (local != null) {

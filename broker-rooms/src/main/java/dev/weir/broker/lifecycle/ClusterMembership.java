@@ -8,6 +8,7 @@ import dev.weir.log.PartitionId;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
+import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
@@ -86,6 +87,7 @@ public final class ClusterMembership implements AutoCloseable {
     /// @param workAge age of the oldest unfinished work, in milliseconds
     /// @param deafMs for how long some of its connections have been standing still
     /// @param isClockDoubted whether the node's clock cannot be right
+    /// @param gcPressure the state of its garbage collection
     /// @param follow told, once, that the registration counts: the replicas follow images from that
     ///   offset on
     /// @param quorum what is known of the quorum, in words
@@ -99,6 +101,7 @@ public final class ClusterMembership implements AutoCloseable {
             LongSupplier workAge,
             LongSupplier deafMs,
             BooleanSupplier isClockDoubted,
+            Supplier<GcPressure> gcPressure,
             LongConsumer follow,
             Supplier<String> quorum,
             Consumer<String> expelled) {}
@@ -324,7 +327,8 @@ public final class ClusterMembership implements AutoCloseable {
                             node.followedOffset().getAsLong(),
                             node.workAge().getAsLong(),
                             node.isClockDoubted().getAsBoolean(),
-                            node.deafMs().getAsLong()));
+                            node.deafMs().getAsLong(),
+                            node.gcPressure().get()));
         }
     }
 

@@ -217,6 +217,12 @@ public enum NodeMetric {
     STORAGE_SIZE("weir_storage_size_bytes", "gauge", "Size of the file system of that directory."),
     NODE_READY("weir_node_ready_nodes", "gauge", "1 while the node serves, else 0."),
 
+    GC_OVERLOADED(
+            "weir_node_gc_overloaded",
+            "gauge",
+            "1 from when garbage collection pauses take half of this node's time until it has"
+                    + " recovered. Healthy nodes lead its partitions meanwhile."),
+
     CLOCK_DOUBTED(
             "weir_node_doubted_clocks",
             "gauge",

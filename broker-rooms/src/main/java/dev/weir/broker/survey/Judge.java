@@ -10,6 +10,7 @@ import dev.weir.broker.explain.core.StopAdvice;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.survey.core.GroupLag;
 import dev.weir.broker.survey.core.GroupLag.PartitionLag;
+import dev.weir.broker.survey.core.NodeReport;
 import dev.weir.broker.survey.core.Survey;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -87,6 +88,11 @@ public record Judge(
                 survey.nodes().isEmpty() ? List.of() : surveys.silent(survey),
                 disks,
                 doubts,
+                survey.nodes().values().stream()
+                        .filter(node -> node.machine().isGcOverloaded())
+                        .map(NodeReport::nodeId)
+                        .sorted()
+                        .toList(),
                 survey.groups().values().stream()
                         .filter(group -> group.summary().members() > 0 && group.unread() > 0)
                         .map(group -> late(group, image, labels))

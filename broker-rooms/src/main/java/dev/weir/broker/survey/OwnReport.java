@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// What this node tells of itself. Any thread; blocks for no longer than a file system takes to say
@@ -38,12 +39,14 @@ import java.util.function.Supplier;
 ///
 /// @param startedMs wall time of the process's start
 /// @param clockDoubt as in [Machine]
+/// @param isGcOverloaded as in [Machine]
 /// @param directories with logs, the main one first
 public record OwnReport(
         int nodeId,
         String version,
         long startedMs,
         Supplier<String> clockDoubt,
+        BooleanSupplier isGcOverloaded,
         List<Path> directories,
         PartitionRegistry partitions,
         GroupCoordinators groups,
@@ -118,6 +121,7 @@ public record OwnReport(
                 version,
                 startedMs,
                 clockDoubt.get(),
+                isGcOverloaded.getAsBoolean(),
                 directories.stream().map(OwnReport::directory).toList(),
                 traffic.samples());
     }

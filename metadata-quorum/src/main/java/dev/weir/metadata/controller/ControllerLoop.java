@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -57,6 +58,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     private final LinkedBlockingQueue<Runnable> mailbox = new LinkedBlockingQueue<>();
     private final AtomicInteger commandsInMailbox = new AtomicInteger();
     private final ActiveController controller;
+    private final int nodeId;
     private final long tickMs;
     private final BrokerProbe probe;
     private final HaltCallback halt;
@@ -71,6 +73,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     private volatile long offset;
 
     private volatile LongSupplier deafMs = () -> 0;
+    private volatile Set<Integer> successors = Set.of();
     private volatile boolean isActive;
     private volatile boolean isStopped;
 
@@ -81,7 +84,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     /// @param configRules the configuration keys that exist
     /// @param probe how to find out about brokers that went silent
     /// @param halt called when the core breaks an invariant
-    /// @param nodeId names the thread
+    /// @param nodeId this node
     public ControllerLoop(
             ControllerSettings settings,
             ConfigRules configRules,
@@ -89,6 +92,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
             HaltCallback halt,
             int nodeId) {
         this.controller = new ActiveController(settings, configRules);
+        this.nodeId = nodeId;
         this.tickMs = settings.tickMs();
         this.probe = probe;
         this.halt = halt;
@@ -113,6 +117,12 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
         deafMs = newDeafMs;
     }
 
+    /// Returns the nodes to which this one should hand the controller role, as of the last tick.
+    /// The set is empty unless this node is the controller and is stuck in garbage collection.
+    public Set<Integer> successors() {
+        return isActive ? successors : Set.of();
+    }
+
     /// Whether this node's controller decides.
     public boolean isActive() {
         return isActive;
@@ -135,6 +145,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
         mailbox.add(
                 () -> {
                     sessions.follows();
+                    successors = Set.of();
                     on(new ControllerEvent.LostLeadership());
                 });
     }
@@ -236,6 +247,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
                     if (deafMs.getAsLong() < DEAF_MS) {
                         sessions.catchUp();
                         on(new ControllerEvent.Tick());
+                        successors = controller.successorsOf(nodeId);
                     }
                     nextTickNs = nowNs + TimeUnit.MILLISECONDS.toNanos(tickMs);
                 }

@@ -239,12 +239,14 @@ public final class MetadataQuorum implements AutoCloseable {
     }
 
     /// Lets a leader whose node does not get done with its other work make way for another voter.
+    /// So does one whose heartbeats report that it is stuck in garbage collection.
     ///
     /// @param workAgeMs how long the oldest of that work has been waiting; asked by one thread
     /// @param deafMs how long the threads that bring heartbeats have been standing still; asked by
     ///   the controller's
     public void watchWork(LongSupplier workAgeMs, LongSupplier deafMs) {
         watch.countOn(workAgeMs);
+        watch.handOverTo(controller::successors);
         controller.hearsLate(deafMs);
     }
 

@@ -6,11 +6,13 @@ import dev.weir.metadata.HaltCallback;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Looks after a running quorum: free disk space, the library's division, a leader that does not
 /// get done with its work, snapshots by time. Says in the log when the process stood still.
@@ -27,6 +29,10 @@ final class QuorumWatch implements AutoCloseable {
     /// within two seconds.
     private static final long LATE_MS = 1_000;
 
+    /// The pause between two attempts to hand over the controller role. The quorum takes no writes
+    /// during an attempt.
+    private static final long HAND_OVER_RETRY_MS = 10_000;
+
     private final RatisMetadataLog log;
     private final DiskReserve reserve;
     private final HaltCallback halt;
@@ -42,6 +48,11 @@ final class QuorumWatch implements AutoCloseable {
     private final StalledLeader stall = new StalledLeader();
 
     private volatile LongSupplier workAgeMs = () -> 0;
+
+    private volatile Supplier<Set<Integer>> successors = Set::of;
+
+    /// Owned by the check of the leader.
+    private long handOverAtMs = Long.MIN_VALUE;
 
     /// When the last check ended; owned by the check.
     private long checkedNs = System.nanoTime();
@@ -68,6 +79,11 @@ final class QuorumWatch implements AutoCloseable {
     /// How long the node's oldest work beside the quorum's has been waiting. Called by one thread.
     void countOn(LongSupplier newWorkAgeMs) {
         workAgeMs = newWorkAgeMs;
+    }
+
+    /// Sets the source of the node ids that should replace this node as the leader.
+    void handOverTo(Supplier<Set<Integer>> newSuccessors) {
+        successors = newSuccessors;
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // a failure is handled inside
@@ -125,6 +141,9 @@ final class QuorumWatch implements AutoCloseable {
                             + " way for another one; does its disk hang, or are the other voters"
                             + " away?");
                 log.giveWay();
+            } else if (nowMs >= handOverAtMs && !successors.get().isEmpty()) {
+                handOverAtMs = nowMs + HAND_OVER_RETRY_MS;
+                log.relieveLeader(successors.get());
             }
         } catch (RuntimeException e) {
             // A division that is being closed answers no questions. The other check says why.

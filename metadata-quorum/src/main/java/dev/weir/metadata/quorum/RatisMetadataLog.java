@@ -38,6 +38,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -365,6 +366,23 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             }
         }
         return !division.getInfo().isLeader();
+    }
+
+    /// Tries to move leadership from this overloaded node to one of the healthy nodes. Does nothing
+    /// if none of them is a voter.
+    void relieveLeader(Set<Integer> healthyNodeIds) {
+        for (var peerId : liveVoters().others()) {
+            int nodeId = PeerName.nodeId(peerId);
+            if (healthyNodeIds.contains(nodeId)) {
+                LOG.warn(
+                        "Handing the controller role to node {} because this node is stuck in"
+                                + " garbage collection",
+                        nodeId);
+                if (transferTo(peerId) || !division.getInfo().isLeader()) {
+                    return;
+                }
+            }
+        }
     }
 
     /// Makes way for another voter without waiting for this node's disk, as [#transferLeadership]

@@ -33,7 +33,8 @@ final class ReportMessages {
                 ReportResponse.newBuilder()
                         .setVersion(machine.version())
                         .setStartedMs(machine.startedMs())
-                        .setClockDoubt(machine.clockDoubt());
+                        .setClockDoubt(machine.clockDoubt())
+                        .setGcOverloaded(machine.isGcOverloaded());
         machine.directories().forEach(each -> message.addDirectories(directory(each)));
         machine.traffic().forEach(each -> message.addTraffic(traffic(each)));
         for (var led : report.partitions()) {
@@ -99,6 +100,7 @@ final class ReportMessages {
                         message.getVersion(),
                         message.getStartedMs(),
                         message.getClockDoubt(),
+                        message.getGcOverloaded(),
                         message.getDirectoriesList().stream()
                                 .map(
                                         each ->

@@ -22,6 +22,7 @@ import java.util.SortedMap;
 /// @param silent nodes that serve by the metadata, and did not answer
 /// @param disks as their nodes told
 /// @param clockDoubts by node, for people
+/// @param gcOverloaded ids of the nodes that are stuck in garbage collection
 /// @param groups consumer groups with members that have something unread
 public record ClusterFacts(
         ClusterImage image,
@@ -32,6 +33,7 @@ public record ClusterFacts(
         List<Integer> silent,
         List<Disk> disks,
         Map<Integer, String> clockDoubts,
+        List<Integer> gcOverloaded,
         List<LateGroup> groups) {
 
     /// A directory with logs.

@@ -47,6 +47,7 @@ final class NodeFindings {
                                         && disk.freeBytes()
                                                 < disk.totalBytes() * ClusterHealth.FREE_SHARE_MIN)
                 .forEach(disk -> findings.add(full(disk)));
+        facts.gcOverloaded().forEach(node -> findings.add(gcOverloaded(node)));
         facts.clockDoubts()
                 .forEach(
                         (node, doubt) ->
@@ -78,6 +79,15 @@ final class NodeFindings {
                                 : "Start it again, or look at its log and its network. Others lead"
                                         + " what it led, where they have a copy.")
                 .since(first);
+    }
+
+    private static ClusterFinding gcOverloaded(int node) {
+        return ClusterFinding.degraded(
+                Subject.node(node),
+                "Node " + node + " is stuck in garbage collection",
+                "Healthy nodes lead its partitions where they have a replica in sync. Increase"
+                        + " its heap (WEIR_HEAP) or reduce its load. It can lead again once"
+                        + " its pauses have been normal for a while.");
     }
 
     private static ClusterFinding full(ClusterFacts.Disk disk) {

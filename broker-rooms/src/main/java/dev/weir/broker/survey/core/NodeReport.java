@@ -21,12 +21,14 @@ public record NodeReport(
     ///
     /// @param startedMs wall time
     /// @param clockDoubt why nothing is removed for its age there; empty: it is
+    /// @param isGcOverloaded whether it is stuck in garbage collection, or has not yet recovered
     /// @param directories the main one first
     /// @param traffic of the last hour, the oldest first
     public record Machine(
             String version,
             long startedMs,
             String clockDoubt,
+            boolean isGcOverloaded,
             List<Directory> directories,
             List<TrafficSample> traffic) {}
 

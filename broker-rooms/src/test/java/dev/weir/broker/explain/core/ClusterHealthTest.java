@@ -25,6 +25,7 @@ class ClusterHealthTest {
     private final TreeMap<TopicPartition, Long> ill = new TreeMap<>();
     private final Map<Integer, Long> away = new HashMap<>();
     private final List<Disk> disks = new ArrayList<>();
+    private final List<Integer> gcOverloaded = new ArrayList<>();
     private final List<LateGroup> groups = new ArrayList<>();
 
     private ClusterFacts facts() {
@@ -38,6 +39,7 @@ class ClusterHealthTest {
                 List.of(),
                 disks,
                 Map.of(),
+                gcOverloaded,
                 groups);
     }
 
@@ -63,6 +65,20 @@ class ClusterHealthTest {
         assertThat(finding.title()).isEqualTo("Node 3 is not heard");
         assertThat(finding.needsPerson()).isTrue();
         assertThat(finding.sinceMs()).isEqualTo(5_000);
+    }
+
+    @Test
+    void reportsNodeStuckInGarbageCollection() {
+        gcOverloaded.add(2);
+
+        assertThat(health().findings())
+                .singleElement()
+                .satisfies(
+                        finding -> {
+                            assertThat(finding.title())
+                                    .isEqualTo("Node 2 is stuck in garbage collection");
+                            assertThat(finding.needsPerson()).isTrue();
+                        });
     }
 
     @Test

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// The controller of the node that leads the quorum: decides against its pending image, proposes
@@ -139,6 +140,12 @@ public final class ActiveController {
     /// Whether decisions are being made: an own activation has applied and was not given up.
     public boolean isActive() {
         return phase instanceof Phase.Active;
+    }
+
+    /// Returns the brokers that should take over if this controller runs on `nodeId`. The set is
+    /// empty unless that node is stuck in garbage collection and others are healthy.
+    public SortedSet<Integer> successorsOf(int nodeId) {
+        return sessions.successorsOf(nodeId, decided().brokers());
     }
 
     /// Whether time brings nothing: another node leads, or none.

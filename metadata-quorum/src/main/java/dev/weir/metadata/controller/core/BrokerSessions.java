@@ -6,6 +6,8 @@ import dev.weir.metadata.controller.core.ControllerEffect.SessionEnded.Cause;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -44,6 +46,13 @@ final class BrokerSessions {
         private long metadataOffset;
         private long oldestWorkMs;
         private boolean isClockDoubted;
+
+        /// Null before the first heartbeat.
+        private @Nullable GcPressure gcPressure;
+
+        /// The broker is overloaded, and at some time during the overload another one was healthy.
+        /// While all are under pressure, moving leaderships would only overload the last one.
+        private boolean isDemotedForGc;
     }
 
     /// A registered process without a stream.
@@ -114,6 +123,10 @@ final class BrokerSessions {
         stream.metadataOffset = Math.max(stream.metadataOffset, heartbeat.beat().metadataOffset());
         stream.oldestWorkMs = heartbeat.beat().oldestWorkMs();
         stream.isClockDoubted = heartbeat.beat().isClockDoubted();
+        stream.gcPressure = heartbeat.beat().gcPressure();
+        stream.isDemotedForGc =
+                stream.gcPressure == GcPressure.OVERLOADED
+                        && (stream.isDemotedForGc || !healthy(brokers).isEmpty());
         return isNew || wasUnfit != isUnfit(stream);
     }
 
@@ -238,8 +251,8 @@ final class BrokerSessions {
         return ended;
     }
 
-    /// Live brokers that should not lead: with work that is older than the session timeout, or with
-    /// a clock that cannot be right.
+    /// Live brokers that should not lead: with work that is older than the session timeout, with a
+    /// clock that cannot be right, or stuck in garbage collection.
     SortedSet<Integer> unfit(BrokersImage brokers) {
         var unfit = new TreeSet<Integer>();
         for (var broker : brokers.all()) {
@@ -249,6 +262,33 @@ final class BrokerSessions {
             }
         }
         return unfit;
+    }
+
+    /// Returns the brokers that should replace a controller on `nodeId`: the healthy ones if that
+    /// broker is stuck in garbage collection, and otherwise none.
+    SortedSet<Integer> successorsOf(int nodeId, BrokersImage brokers) {
+        var stream =
+                brokers.broker(nodeId)
+                        .map(broker -> streams.get(new Key(nodeId, broker.incarnation())));
+        return stream.isPresent() && stream.get().isDemotedForGc
+                ? healthy(brokers)
+                : new TreeSet<>();
+    }
+
+    /// Returns the serving brokers that are fit to lead and report normal garbage collection.
+    private SortedSet<Integer> healthy(BrokersImage brokers) {
+        var healthy = new TreeSet<Integer>();
+        for (var broker : brokers.all()) {
+            var stream = streams.get(new Key(broker.nodeId(), broker.incarnation()));
+            if (stream != null
+                    && stream.gcPressure == GcPressure.NORMAL
+                    && !isUnfit(stream)
+                    && !broker.isFenced()
+                    && !broker.isShuttingDown()) {
+                healthy.add(broker.nodeId());
+            }
+        }
+        return healthy;
     }
 
     /// Offset of the image that the registered process of a broker said it acts on; 0 if unknown.
@@ -262,7 +302,9 @@ final class BrokerSessions {
     }
 
     private boolean isUnfit(Streaming stream) {
-        return stream.isClockDoubted || stream.oldestWorkMs > settings.sessionTimeoutMs();
+        return stream.isClockDoubted
+                || stream.isDemotedForGc
+                || stream.oldestWorkMs > settings.sessionTimeoutMs();
     }
 
     private ControllerEffect absent(BrokerState broker, long nowMs) {

@@ -10,11 +10,16 @@ package dev.weir.metadata.controller.core;
 ///   their time, or stamp them with a wrong one
 /// @param deafMs for how long it has taken in nothing that comes on some of its connections: a disk
 ///   that hangs holds up their thread
+/// @param gcPressure how much of its time it spends in garbage collection pauses
 public record Heartbeat(
-        long metadataOffset, long oldestWorkMs, boolean isClockDoubted, long deafMs) {
+        long metadataOffset,
+        long oldestWorkMs,
+        boolean isClockDoubted,
+        long deafMs,
+        GcPressure gcPressure) {
 
     /// Of a broker that hears, and whose clock is right.
     public static Heartbeat of(long metadataOffset, long oldestWorkMs) {
-        return new Heartbeat(metadataOffset, oldestWorkMs, false, 0);
+        return new Heartbeat(metadataOffset, oldestWorkMs, false, 0, GcPressure.NORMAL);
     }
 }

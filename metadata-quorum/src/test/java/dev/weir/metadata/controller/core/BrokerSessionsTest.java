@@ -216,7 +216,7 @@ class BrokerSessionsTest {
     @Test
     void aBrokerWhoseClockCannotBeRightIsUnfitToLead() {
         beat(1, 5, 0);
-        var doubted = new Heartbeat(5, 0, true, 0);
+        var doubted = new Heartbeat(5, 0, true, 0, GcPressure.NORMAL);
 
         assertThat(
                         sessions.heard(
@@ -229,10 +229,52 @@ class BrokerSessionsTest {
     }
 
     @Test
+    void demotesGcOverloadedBrokerUntilItRecovers() {
+        beat(2, GcPressure.NORMAL);
+        beat(1, GcPressure.NORMAL);
+
+        assertThat(beat(1, GcPressure.OVERLOADED)).as("triggers elections").isTrue();
+        assertThat(sessions.unfit(BROKERS)).containsExactly(1);
+        assertThat(sessions.successorsOf(1, BROKERS)).containsExactly(2);
+        assertThat(sessions.successorsOf(2, BROKERS)).isEmpty();
+
+        assertThat(beat(1, GcPressure.NORMAL)).isTrue();
+        assertThat(sessions.unfit(BROKERS)).isEmpty();
+        assertThat(sessions.successorsOf(1, BROKERS)).isEmpty();
+    }
+
+    @Test
+    void keepsGcOverloadedBrokerWhileNoOtherIsKnownToBeHealthy() {
+        beat(1, GcPressure.OVERLOADED);
+        open(2);
+        beat(1, GcPressure.OVERLOADED);
+        beat(2, GcPressure.ELEVATED);
+        beat(1, GcPressure.OVERLOADED);
+        beat(2, GcPressure.OVERLOADED);
+
+        assertThat(sessions.unfit(BROKERS)).isEmpty();
+        assertThat(sessions.successorsOf(1, BROKERS)).isEmpty();
+    }
+
+    @Test
+    void keepsBrokerDemotedWhenItsSuccessorComesUnderPressure() {
+        beat(2, GcPressure.NORMAL);
+        beat(1, GcPressure.OVERLOADED);
+
+        beat(2, GcPressure.ELEVATED);
+
+        assertThat(beat(1, GcPressure.OVERLOADED)).isFalse();
+        assertThat(sessions.unfit(BROKERS)).containsExactly(1);
+        assertThat(sessions.successorsOf(1, BROKERS)).isEmpty();
+    }
+
+    @Test
     void aBrokerThatHearsNobodyCountsAsSilentUntilItHearsAgain() {
         open(1);
         open(2);
-        var deaf = new HeartbeatReceived(1, incarnation(1), new Heartbeat(5, 0, false, TIMEOUT));
+        var deaf =
+                new HeartbeatReceived(
+                        1, incarnation(1), new Heartbeat(5, 0, false, TIMEOUT, GcPressure.NORMAL));
 
         sessions.heard(deaf, BROKERS, nowMs);
         nowMs += TICK;
@@ -270,6 +312,12 @@ class BrokerSessionsTest {
     private ControllerEffect.Probe close(int nodeId) {
         var probe = sessions.closed(nodeId, incarnation(nodeId), BROKERS, nowMs);
         return (ControllerEffect.Probe) probe.orElseThrow();
+    }
+
+    private boolean beat(int nodeId, GcPressure pressure) {
+        var beat = new Heartbeat(5, 0, false, 0, pressure);
+        return sessions.heard(
+                new HeartbeatReceived(nodeId, incarnation(nodeId), beat), BROKERS, nowMs);
     }
 
     private boolean beat(int nodeId, long offset, long oldestWorkMs) {
