@@ -53,7 +53,6 @@ import dev.weir.broker.routing.Forwarding;
 import dev.weir.broker.routing.LeaderOffsets;
 import dev.weir.broker.routing.NodeInquiry;
 import dev.weir.broker.routing.PartitionRouter;
-import dev.weir.broker.routing.ProduceUpstream;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.watch.Subscription;
@@ -162,7 +161,15 @@ public final class NodeServices implements AutoCloseable {
                         parts.metadata()::image,
                         parts.partitions(),
                         access);
-        var encoder = new RecordSetEncoder(limits.batchBytesMax(), System::currentTimeMillis);
+        var configs = new EffectiveConfigs(parts.config());
+        // The partition applies a lower limit of the topic itself, after compression.
+        var encoder =
+                new RecordSetEncoder(
+                        topic ->
+                                Math.max(
+                                        limits.batchBytesMax(),
+                                        configs.maxMessageBytes(parts.metadata().image(), topic)),
+                        System::currentTimeMillis);
         var forNodes = new ForwardedMeters(parts.metrics());
         var forwarding =
                 new Forwarding(
@@ -197,7 +204,6 @@ public final class NodeServices implements AutoCloseable {
                         timers,
                         parts.metrics(),
                         streams);
-        var configs = new EffectiveConfigs(parts.config());
         var topics = new TopicViews(parts.partitions(), access, configs);
         var metadata =
                 new MetadataContext(
@@ -234,7 +240,7 @@ public final class NodeServices implements AutoCloseable {
                 new ProduceContext(
                         new ProduceRequests(sendersForNodes, encoder, forNodes),
                         news,
-                        limits.forForwarding(ProduceUpstream.CREDIT_BYTES),
+                        limits.forForwarding(NodeChannels.MESSAGE_BYTES_MAX),
                         budgets.nodes().produce(),
                         workers,
                         timers,

@@ -42,6 +42,9 @@ final class Settings {
 
     private static final DescriptorShares DESCRIPTORS = DescriptorShares.ofThisProcess();
 
+    /// The default credit of a produce stream, unless one message may be larger.
+    private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
+
     /// Another node that answers no ping for so long is gone.
     private static final long NODE_ANSWER_MS = 1_500;
 
@@ -197,12 +200,19 @@ final class Settings {
         return new ApiLimits(
                 config.get(BrokerConfigKey.BATCH_MAX_BYTES),
                 config.get(BrokerConfigKey.MESSAGE_MAX_BYTES),
-                config.get(BrokerConfigKey.PRODUCE_CREDIT_BYTES),
+                produceCreditBytes(config),
                 config.get(BrokerConfigKey.STREAM_IDLE_MS),
                 config.get(BrokerConfigKey.STREAM_SUBSCRIPTIONS_MAX),
                 config.get(BrokerConfigKey.FETCH_CREDIT_MAX_BYTES),
                 config.get(BrokerConfigKey.REQUEST_PARTITIONS_MAX),
                 config.get(BrokerConfigKey.READ_MAX_BYTES));
+    }
+
+    private static long produceCreditBytes(BrokerConfig config) {
+        var configured = config.find(BrokerConfigKey.PRODUCE_CREDIT_BYTES);
+        return configured != null
+                ? configured
+                : Math.max(PRODUCE_CREDIT_BYTES, config.get(BrokerConfigKey.MESSAGE_MAX_BYTES));
     }
 
     private static Endpoint endpoint(HostPort address) {

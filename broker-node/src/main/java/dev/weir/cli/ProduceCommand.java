@@ -48,7 +48,8 @@ import java.util.function.Supplier;
         })
 final class ProduceCommand extends ClientCommand {
 
-    private static final int RECORD_BYTES_MAX = ProducerConfig.MAX_BATCH_BYTES;
+    /// The upper bound of `max.message.bytes`. The producer checks the topic's own limit.
+    private static final int RECORD_BYTES_MAX = 32 * 1024 * 1024;
 
     /// Above the delivery timeout, which ends every record.
     private static final Duration FLUSH = Duration.ofMinutes(5);

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /// Three real nodes on loopback, in this process, each a voter and a broker, in a rack of its own:
@@ -54,6 +55,12 @@ public final class ThreeNodes implements AutoCloseable {
 
     /// The same, whose voters call each other by another name of this machine.
     static ThreeNodes format(Path directory, Map<String, String> overrides, String voterHost) {
+        return format(directory, _ -> overrides, voterHost);
+    }
+
+    /// The same, with overrides by node id.
+    static ThreeNodes format(
+            Path directory, IntFunction<Map<String, String>> overrides, String voterHost) {
         var cluster = new ThreeNodes();
         var clusterId = UUID.randomUUID();
         var all = new ArrayList<Map<String, String>>();
@@ -69,7 +76,7 @@ public final class ThreeNodes implements AutoCloseable {
             settings.put("console", "false");
             settings.put("internal.listen.address", "127.0.0.1:" + TestNode.freePort());
             settings.put("quorum.listen.address", "127.0.0.1:" + quorum);
-            for (var each : overrides.entrySet()) {
+            for (var each : overrides.apply(id).entrySet()) {
                 settings.put(
                         each.getKey(), each.getValue().replace("{id}", settings.get("node.id")));
             }

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /// A TCP proxy on loopback that behaves like a slow link with a deep queue: it accepts bytes at
@@ -28,7 +27,6 @@ public final class ThrottlingProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final int targetPort;
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
-    private final AtomicLong deliveredBytes = new AtomicLong();
     private volatile long bytesPerSecond = Long.MAX_VALUE;
     private volatile boolean isAccepting = true;
 
@@ -54,11 +52,6 @@ public final class ThrottlingProxy implements AutoCloseable {
     /// Sets the rate. With 0, connections stay open and all their bytes are lost.
     public void limit(long newBytesPerSecond) {
         bytesPerSecond = newBytesPerSecond;
-    }
-
-    /// Returns the bytes delivered in both directions.
-    public long deliveredBytes() {
-        return deliveredBytes.get();
     }
 
     /// Makes new connections time out, as they do behind the queue of a saturated link.
@@ -123,7 +116,6 @@ public final class ThrottlingProxy implements AutoCloseable {
                 long rate = bytesPerSecond;
                 if (rate > 0) {
                     to.getOutputStream().write(chunk);
-                    deliveredBytes.addAndGet(chunk.length);
                     LockSupport.parkNanos(chunk.length * 1_000_000_000L / rate);
                 }
             }

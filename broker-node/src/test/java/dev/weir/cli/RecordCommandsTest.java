@@ -75,9 +75,22 @@ class RecordCommandsTest {
     void aRecordThatIsTooLargeIsNamedByItsLine() throws IOException {
         createTopic("large", 1);
 
-        assertThat(produce("large", "a\n" + "x".repeat(1_044_470) + "\n")).isEqualTo(1);
+        assertThat(produce("large", "a\n" + "x".repeat(1_048_588) + "\n")).isEqualTo(1);
 
         assertThat(err.toString()).contains("line 2: ", "RECORD_TOO_LARGE", "all are stored");
+        assertThat(err.toString()).contains("1048588: increase max.message.bytes of topic large");
+    }
+
+    @Test
+    void producesLineUpToLimitsOfTopicAndNode() throws IOException {
+        var configs = Map.of("max.message.bytes", "30000000");
+        client.admin().createTopic(new NewTopic("larger", 1, 1, configs), false);
+
+        assertThat(produce("larger", "x".repeat(4_000_000))).isZero();
+        assertThat(produce("larger", "x".repeat(5_000_000))).isEqualTo(1);
+
+        assertThat(err.toString()).contains("increase message.max.bytes in the configuration");
+        assertThat(endOf("larger", 0)).isEqualTo(1);
     }
 
     @Test

@@ -172,12 +172,15 @@ public abstract sealed class ClientException extends RuntimeException {
         ///
         /// @param sizeBytes size of a batch with this record alone
         /// @param limitBytes largest batch, inclusive
-        public RecordTooLarge(long sizeBytes, int limitBytes) {
+        /// @param remedy what allows a larger record, such as the setting to increase
+        public RecordTooLarge(long sizeBytes, int limitBytes, String remedy) {
             super(
                     "a batch with this record alone has "
                             + sizeBytes
                             + " bytes; the limit is "
-                            + limitBytes);
+                            + limitBytes
+                            + ": "
+                            + remedy);
             this.sizeBytes = sizeBytes;
             this.limitBytes = limitBytes;
         }

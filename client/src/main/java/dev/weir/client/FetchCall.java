@@ -57,9 +57,10 @@ final class FetchCall implements ClientResponseObserver<FetchRequest, FetchRespo
         this.events = events;
         this.grants = new GrantLedger(creditBytes);
         channel.resetConnectBackoff();
-        var unused =
-                ClientCalls.asyncBidiStreamingCall(
-                        channel.newCall(FETCH, CallOptions.DEFAULT), this);
+        // On an application's own channel, gRPC's default of 4 MiB would fail every attempt.
+        var options =
+                CallOptions.DEFAULT.withMaxInboundMessageSize(NettyChannels.MESSAGE_BYTES_MAX);
+        var unused = ClientCalls.asyncBidiStreamingCall(channel.newCall(FETCH, options), this);
         send(FetchRequest.newBuilder().setGrantBytes(grants.initialBytes()).build());
     }
 

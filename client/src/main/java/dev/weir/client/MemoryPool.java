@@ -107,6 +107,8 @@ final class MemoryPool {
     }
 
     private void forgetOne() {
+        // Each large record has an array of its own size.
+        free.values().removeIf(ArrayDeque::isEmpty);
         for (var kept : free.values()) {
             var memory = kept.poll();
             if (memory != null) {

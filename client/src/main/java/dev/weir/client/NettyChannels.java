@@ -28,7 +28,9 @@ import java.util.concurrent.TimeUnit;
 /// event loop to itself.
 final class NettyChannels implements AutoCloseable {
 
-    private static final int MESSAGE_BYTES_MAX = 33 * 1024 * 1024;
+    /// The largest batch of any topic, and the message around it.
+    static final int MESSAGE_BYTES_MAX = 33 * 1024 * 1024;
+
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 * 1024 * 1024;
     private static final long KEEP_ALIVE_TIMEOUT_MS = 2_000;
 

@@ -86,7 +86,8 @@ public final class Producer implements AutoCloseable {
     /// Sends a record.
     ///
     /// Blocks while the producer's memory is full or the topic is not known yet, at most for
-    /// `maxBlock`.
+    /// `maxBlock`. The first record of a partition above [ProducerConfig#MAX_BATCH_BYTES] also
+    /// waits for the size limits of the topic and its leader.
     ///
     /// @return fails with a [ClientException]
     /// @throws ClientException if the record was not taken: `MemoryExhausted`, `RecordTooLarge`,
@@ -226,7 +227,7 @@ public final class Producer implements AutoCloseable {
         long aloneBytes =
                 RecordBatchBuilder.sizeBytesOfOne(record.key(), record.value(), record.headers());
         if (aloneBytes > ProducerConfig.MAX_BATCH_BYTES) {
-            throw new ClientException.RecordTooLarge(aloneBytes, ProducerConfig.MAX_BATCH_BYTES);
+            checkLargeRecord(partition, aloneBytes);
         }
         long deadlineNs = System.nanoTime() + config.maxBlock().toNanos();
         byte[] brought = null;
@@ -276,6 +277,18 @@ public final class Producer implements AutoCloseable {
             activate(partition);
         }
         return isAppended;
+    }
+
+    private void checkLargeRecord(ProducerTopic.Partition partition, long aloneBytes) {
+        var limit = partition.sizeLimit;
+        if (aloneBytes > limit.bytes() && !loop.isTurnThread()) {
+            var id = new TopicPartition(partition.id.topic(), partition.id.partition());
+            limit = RecordSizeLimit.fetch(calls, id, config);
+            partition.sizeLimit = limit;
+        }
+        if (aloneBytes > limit.bytes()) {
+            throw new ClientException.RecordTooLarge(aloneBytes, limit.bytes(), limit.remedy());
+        }
     }
 
     private byte @Nullable [] exchange(byte @Nullable [] brought, int wantedBytes) {

@@ -42,6 +42,9 @@ final class ProducerTopic {
         /// Whether a program names it: its records are for this partition and no other.
         volatile boolean isNamed;
 
+        /// The last known limit. It is looked up again before a record is rejected.
+        volatile RecordSizeLimit sizeLimit = RecordSizeLimit.INITIAL;
+
         Partition(PartitionId id, TopicRef topicRef, PartitionAccumulator.Settings settings) {
             this.id = id;
             this.topicRef = topicRef;

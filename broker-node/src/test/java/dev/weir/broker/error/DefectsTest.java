@@ -47,7 +47,7 @@ class DefectsTest {
                         });
         var router = new PartitionRouter(1, () -> ClusterImage.EMPTY, new NoPartitions(), access);
         var senders = new Senders(router, null, RequestMeters.NONE);
-        var encoder = new RecordSetEncoder(1 << 20, System::currentTimeMillis);
+        var encoder = new RecordSetEncoder(_ -> 1 << 20, System::currentTimeMillis);
         var requests = new ProduceRequests(senders, encoder, RequestMeters.NONE);
         var heard = new ArrayList<String>();
 

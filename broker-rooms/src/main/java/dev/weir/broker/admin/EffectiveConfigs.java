@@ -39,6 +39,15 @@ public record EffectiveConfigs(BrokerConfig config) {
         return ofTopic(resolver, topic.topicId(), replicas);
     }
 
+    /// Returns the topic's `max.message.bytes`.
+    public int maxMessageBytes(ClusterImage image, TopicImage topic) {
+        // The replication factor does not affect this key.
+        return Math.toIntExact(
+                resolver(image)
+                        .forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topic.topicId(), 1)
+                        .number());
+    }
+
     private static List<ConfigValue> ofTopic(ConfigResolver resolver, UUID topicId, int replicas) {
         var values = values(Level.TOPIC, key -> resolver.forTopic(key, topicId, replicas));
         values.replaceAll(value -> withNumericDefault(value, replicas));

@@ -421,8 +421,9 @@ public record BrokerConfigKey<T>(
                     "produce.credit.bytes",
                     ConfigType.longInteger(64 * KIB, 256L * MIB),
                     "bytes",
-                    String.valueOf(4 * MIB),
-                    "What a produce stream may send before its first answer.");
+                    null,
+                    "What a produce stream may send before its first answer, and thus its largest"
+                        + " request. If not set: 4 MiB, or `message.max.bytes` if that is larger.");
     public static final BrokerConfigKey<Long> FETCH_CREDIT_MAX_BYTES =
             optional(
                     "fetch.credit.max.bytes",

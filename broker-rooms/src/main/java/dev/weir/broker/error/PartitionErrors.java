@@ -248,9 +248,9 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                 + sizeBytes
                                 + " bytes for %s is above the limit of "
                                 + limitBytes
-                                + "; send less at once")
+                                + "; send less at once, or increase the topic's max.message.bytes")
                 .with("limit", limitBytes)
-                .violating("batch.max.bytes", "at most " + limitBytes + " bytes");
+                .violating("max.message.bytes", "at most " + limitBytes + " bytes");
     }
 
     private ApiError failed() {

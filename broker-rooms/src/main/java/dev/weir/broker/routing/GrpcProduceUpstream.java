@@ -71,7 +71,7 @@ final class GrpcProduceUpstream
         }
         var message = message(request);
         int size = message.getSerializedSize();
-        if (size > creditBytes.get()) {
+        if (Math.min(size, CREDIT_BYTES) > creditBytes.get()) {
             return false;
         }
         creditBytes.addAndGet(-size);

@@ -15,7 +15,8 @@ import java.util.Optional;
 /// **Threading:** its owner sends and closes; what the network says comes through [Events].
 public interface ProduceUpstream {
 
-    /// What a leader grants a forwarded stream before its first answer.
+    /// The unanswered bytes that a node allows itself on a forwarded stream. A larger batch is sent
+    /// alone; the leader grants enough credit for the largest one.
     long CREDIT_BYTES = 4 * 1024 * 1024;
 
     /// What the network says, on its thread.

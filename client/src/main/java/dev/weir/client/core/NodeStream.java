@@ -28,6 +28,7 @@ final class NodeStream<C> {
     private State state = State.CLOSED;
     private long streamId;
     private long creditBytes;
+    private long windowBytes;
     private long openAtNs;
     private long openingSinceNs;
     private boolean mustWait;
@@ -64,6 +65,7 @@ final class NodeStream<C> {
     void opened(long initialCreditBytes) {
         state = State.OPEN;
         creditBytes = initialCreditBytes;
+        windowBytes = initialCreditBytes;
     }
 
     /// Forgets the stream.
@@ -89,6 +91,11 @@ final class NodeStream<C> {
         }
         creditBytes -= bytesMax;
         return true;
+    }
+
+    /// Whether the credit suffices for such a request once all others are answered.
+    boolean canEverCharge(long bytesMax) {
+        return bytesMax <= windowBytes;
     }
 
     void giveBack(long bytes) {

@@ -21,10 +21,15 @@ final class NodeStreams<C> {
     /// by finding out.
     private static final long SUSPECT_NS = 300_000_000;
 
+    /// A batch above this size reserves the credit that it waits for. Otherwise the smaller batches
+    /// of other partitions would take all credit as it returns.
+    private static final long RESERVING_BYTES = 1 << 20;
+
     private final ProducerCore.Settings settings;
     private final IdentityLease identity;
     private final List<ProducerEffect<C>> effects;
     private final Map<String, NodeStream<C>> nodes = new LinkedHashMap<>();
+    private final Set<String> reservedNodes = new HashSet<>();
     private long lastStreamId;
     private long lastRequestId;
 
@@ -60,6 +65,11 @@ final class NodeStreams<C> {
         return stream == null || stream.isClosed();
     }
 
+    /// Begins a pass over all partitions, in the order of their claims to credit.
+    void beginRound() {
+        reservedNodes.clear();
+    }
+
     /// Sends a node what a partition has for it, as far as stream and credit allow.
     ///
     /// @return whether something was sent
@@ -78,7 +88,13 @@ final class NodeStreams<C> {
                 effects.add(new ProducerEffect.OpenStream<>(node, lastStreamId));
             }
             long bytesMax = (long) entry.batch.sizeBytes() + ProducerCore.REQUEST_OVERHEAD_BYTES;
-            if (!stream.isOpen() || !stream.charge(bytesMax)) {
+            if (!stream.isOpen() || reservedNodes.contains(node)) {
+                return isSent;
+            }
+            if (!stream.charge(bytesMax)) {
+                if (bytesMax > RESERVING_BYTES && stream.canEverCharge(bytesMax)) {
+                    reservedNodes.add(node);
+                }
                 return isSent;
             }
             send(sends, entry, stream, nowNs);

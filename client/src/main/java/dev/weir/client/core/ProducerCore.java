@@ -21,7 +21,7 @@ import java.util.Set;
 public final class ProducerCore<C> {
 
     /// Most that a request has beside its batch: the longest topic name and the fields around it.
-    static final int REQUEST_OVERHEAD_BYTES = 512;
+    public static final int REQUEST_OVERHEAD_BYTES = 512;
 
     /// How a producer sends.
     ///
@@ -282,6 +282,7 @@ public final class ProducerCore<C> {
     }
 
     private void pump(long nowNs) {
+        streams.beginRound();
         active.removeIf(this::isDone);
         for (var sends : List.copyOf(active)) {
             var gone = gone(sends.id);

@@ -242,6 +242,31 @@ class ProducerCoreTest {
     }
 
     @Test
+    void reservesCreditForLargeBatch() {
+        var other = new PartitionId(P.topic(), P.partition() + 1);
+        keep(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
+        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
+        var large =
+                new ProducerBatch<String>(
+                        Compression.NONE, new byte[2 << 20], nowNs, nowNs + SECOND_NS, 0);
+        assertThat(large.tryAppend(1, null, new byte[2_000_000], List.of(), "")).isTrue();
+        keep(core.onBatch(other, batch(1), nowNs));
+        keep(
+                core.onStreamOpened(
+                        1, large.sizeBytes() + ProducerCore.REQUEST_OVERHEAD_BYTES, nowNs));
+        int usedBytes =
+                sends().getFirst().batch().sizeBytes() + ProducerCore.REQUEST_OVERHEAD_BYTES;
+
+        bring(large);
+        keep(core.onBatch(other, batch(1), nowNs));
+        keep(core.onBatch(other, batch(1), nowNs));
+        effects.clear();
+        keep(core.onAnswer(1, -1, null, 2L * usedBytes, nowNs));
+
+        assertThat(sends()).extracting(Send::batch).containsExactly(large);
+    }
+
+    @Test
     void aBatchOutOfTimeIsReportedOnceAndItsLateAnswerIsNot() {
         open();
         bring(batch(1));

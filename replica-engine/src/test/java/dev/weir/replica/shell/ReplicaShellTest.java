@@ -107,6 +107,32 @@ class ReplicaShellTest {
     }
 
     @Test
+    void confirmsSessionWithEmptyPushBeforeLargeFirstBatch() {
+        cluster.elect(1, 1, 2, 3);
+        cluster.settle();
+        cluster.cut(1, 3, true);
+        cluster.leader().produce("large", Batches.ofBytes(PushFeed.PUSH_BYTES + 10_000), Acks.ALL);
+        cluster.settle();
+        cluster.pass(1_000);
+        cluster.delivered.clear();
+
+        cluster.cut(1, 3, false);
+        cluster.pass(3_000);
+
+        var session =
+                cluster.delivered.stream()
+                        .filter(ReplicaMessage.OpenSession.class::isInstance)
+                        .findFirst()
+                        .orElseThrow()
+                        .session();
+        assertThat(cluster.delivered)
+                .filteredOn(
+                        one -> one instanceof ReplicaMessage.Push && one.session().equals(session))
+                .extracting(push -> ((ReplicaMessage.Push) push).batches().sizeBytes() > 0)
+                .startsWith(false, true);
+    }
+
+    @Test
     void aColdReadThatEndsAfterItsFeedPushesNothing() {
         cluster.elect(1, 1, 2, 3);
         cluster.settle();

@@ -146,7 +146,7 @@ public final class ProduceRequests {
                         : OptionalInt.empty();
         int count = topic.partitions().size();
         var placement = new Placement(fixed, count, senders.keylessPartition(topic));
-        var batches = encoder.encode(request.getRecords(), placement);
+        var batches = encoder.encode(topic, request.getRecords(), placement);
         // Nothing is sent before it is known that every partition can be.
         batches.forEach(batch -> sender.requireLeader(topic, batch.partition(), terms));
         var gathered = new GatheredReceipts(topic.topicId(), request.getRecords(), batches, answer);

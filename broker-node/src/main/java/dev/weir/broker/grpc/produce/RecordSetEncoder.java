@@ -10,6 +10,7 @@ import dev.weir.api.v1.Sequence;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
 import dev.weir.record.RecordBatchBuilder;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
 
 /// Makes record batches of structured records: one batch a partition, keys placed by murmur2 as
 /// every client places them.
@@ -31,13 +33,13 @@ import java.util.function.LongSupplier;
 /// **Threading:** any thread that may compute for milliseconds; never a network thread.
 public final class RecordSetEncoder {
 
-    private final int batchBytesMax;
+    private final ToIntFunction<TopicImage> batchLimits;
     private final LongSupplier wallClockMs;
 
-    /// @param batchBytesMax largest batch, in bytes, before compression
+    /// @param batchLimits returns the largest batch for a topic, in bytes, before compression
     /// @param wallClockMs for records without timestamp
-    public RecordSetEncoder(int batchBytesMax, LongSupplier wallClockMs) {
-        this.batchBytesMax = batchBytesMax;
+    public RecordSetEncoder(ToIntFunction<TopicImage> batchLimits, LongSupplier wallClockMs) {
+        this.batchLimits = batchLimits;
         this.wallClockMs = wallClockMs;
     }
 
@@ -77,10 +79,11 @@ public final class RecordSetEncoder {
     /// The batches of one request, ascending by partition.
     ///
     /// @throws ApiException `INVALID_REQUEST`, `INVALID_TIMESTAMP`, `MESSAGE_TOO_LARGE`
-    public List<EncodedBatch> encode(RecordSet set, Placement placement) {
+    public List<EncodedBatch> encode(TopicImage topic, RecordSet set, Placement placement) {
         if (set.getRecordsCount() == 0) {
             throw new ApiException(ApiError.badField("records.records", "must not be empty"));
         }
+        int batchBytesMax = batchLimits.applyAsInt(topic);
         var compression = compression(set);
         var sequence = set.hasSequence() ? checked(set.getSequence()) : null;
         var open = new TreeMap<Integer, Open>();
@@ -111,14 +114,14 @@ public final class RecordSetEncoder {
                                 "needs all records in one partition: name `partition`, or send one"
                                         + " request a partition"));
             }
-            append(batch, record, index, now);
+            append(batch, record, index, now, batchBytesMax);
         }
         var batches = new ArrayList<EncodedBatch>(open.size());
         open.forEach((partition, batch) -> batches.add(encoded(partition, batch, sequence)));
         return batches;
     }
 
-    private void append(Open batch, NewRecord record, int index, long now) {
+    private void append(Open batch, NewRecord record, int index, long now, int batchBytesMax) {
         long timestampMs = record.hasTimestampMs() ? record.getTimestampMs() : now;
         if (timestampMs < 0) {
             throw new ApiException(
@@ -143,7 +146,8 @@ public final class RecordSetEncoder {
                                             + " bytes; record "
                                             + index
                                             + (batch.recordIndexes.isEmpty()
-                                                    ? " alone does not"
+                                                    ? " alone does not; increase the topic's"
+                                                          + " max.message.bytes"
                                                     : " does not; send fewer at once"))
                             .with("limit", batchBytesMax)
                             .violating(

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.Receipt;
+import dev.weir.client.StartPosition;
+import dev.weir.client.WeirClient;
+
+import io.grpc.ManagedChannelBuilder;
+
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+
+/// Records of many megabytes on three nodes, whose internal connections can be throttled.
+@Timeout(120)
+class LargeRecordTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final int LAG_TIME_MS = 3_000;
+    private static final int SLOW_BYTES_PER_S = 500_000;
+    private static final List<ThrottlingProxy> LINKS = new ArrayList<>();
+
+    @TempDir private static Path directory;
+    private static ThreeNodes cluster;
+
+    private final String topic = "t" + UUID.randomUUID();
+    private WeirClient client;
+    private int leader;
+
+    @BeforeAll
+    static void start() {
+        cluster = ThreeNodes.format(directory, _ -> settingsBehindProxy(), "127.0.0.1");
+        cluster.startAll();
+    }
+
+    private static Map<String, String> settingsBehindProxy() {
+        int port = TestNode.freePort();
+        var link = new ThrottlingProxy(port);
+        LINKS.add(link);
+        return Map.of(
+                "internal.listen.address", "127.0.0.1:" + port,
+                "internal.advertised.address", link.address(),
+                "replica.lag.time.max.ms", String.valueOf(LAG_TIME_MS),
+                "message.max.bytes", String.valueOf(33 << 20));
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        cluster.close();
+        for (var link : LINKS) {
+            link.close();
+        }
+    }
+
+    @BeforeEach
+    void createTopic() {
+        client = WeirClient.connect(address(1) + "," + address(2) + "," + address(3));
+        var configs = Map.of("max.message.bytes", String.valueOf(32 << 20));
+        client.admin().createTopic(new NewTopic(topic, 1, 3, configs), false);
+        cluster.catchUp();
+        leader = client.admin().describeTopic(topic).partitions().getFirst().replicas().getFirst();
+    }
+
+    @AfterEach
+    void disconnect() {
+        LINKS.forEach(link -> link.limit(Long.MAX_VALUE));
+        client.close();
+    }
+
+    @Test
+    void producesRecordOfAlmost32MibThroughFollower() {
+        var value = random((32 << 20) - 100);
+
+        try (var forwarded = WeirClient.connect(via(follower()))) {
+            assertThat(produce(forwarded, value).offset()).isZero();
+        }
+
+        assertReads(client, value);
+    }
+
+    @Test
+    void rejectsRecordAboveProducerMemoryAtOnce() {
+        try (var producer = client.producer(ProducerConfig.DEFAULT.withMemoryBytes(2 << 20))) {
+            var record = ProducerRecord.of(topic, null, new byte[3_000_000]);
+
+            assertThatThrownBy(() -> producer.send(record))
+                    .isInstanceOf(ClientException.RecordTooLarge.class)
+                    .hasMessageContaining("2097152: increase the producer's memoryBytes");
+        }
+    }
+
+    @Test
+    void appendsStructuredRecordUpToLimitOfTopic() {
+        var value = random(5_000_000);
+        var append = AppendRequest.newBuilder();
+        append.getTopicBuilder().setName(topic);
+        append.getRecordsBuilder()
+                .addRecords(NewRecord.newBuilder().setValue(ByteString.copyFrom(value)));
+
+        ProduceServiceGrpc.newBlockingStub(cluster.channel(follower())).append(append.build());
+
+        assertReads(client, value);
+    }
+
+    @Test
+    void readsKafkaRecordOf20MbThroughAnyNode() throws Exception {
+        var value = random(20_000_000);
+        Map<String, Object> settings =
+                Map.of("bootstrap.servers", address(leader), "max.request.size", 30_000_000);
+        var bytes = new ByteArraySerializer();
+        try (var kafka = new KafkaProducer<>(settings, bytes, bytes)) {
+            kafka.send(new org.apache.kafka.clients.producer.ProducerRecord<>(topic, value)).get();
+        }
+
+        for (int node : List.of(leader, follower())) {
+            // A channel with gRPC's default limit of 4 MiB.
+            try (var plain =
+                    WeirClient.over(
+                            via(node),
+                            to -> ManagedChannelBuilder.forTarget(to).usePlaintext().build())) {
+                assertReads(plain, value);
+            }
+        }
+    }
+
+    @Test
+    void keepsFollowersInSyncDuringTransferLongerThanLagTime() {
+        produce(client, new byte[1]);
+        LINKS.forEach(link -> link.limit(SLOW_BYTES_PER_S));
+
+        var receipt = produce(client, random(SLOW_BYTES_PER_S * (LAG_TIME_MS / 1_000 + 1)));
+
+        assertThat(receipt.replicas()).hasSize(3);
+    }
+
+    @Test
+    @Tag("long")
+    void followerCatchesUpWithLargeRecordOnSlowLink() {
+        int follower = follower();
+        cluster.stop(follower);
+        produce(client, random(2_000_000));
+        LINKS.get(leader - 1).limit(SLOW_BYTES_PER_S);
+
+        cluster.start(follower);
+
+        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
+        while (client.admin().describeTopic(topic).partitions().getFirst().isr().size() < 3) {
+            assertThat(System.nanoTime() - deadlineNs).as("follower is in sync").isNegative();
+            LockSupport.parkNanos(20_000_000);
+        }
+    }
+
+    private Receipt produce(WeirClient through, byte[] value) {
+        try (var producer = through.producer(ProducerConfig.DEFAULT)) {
+            var stored = producer.send(ProducerRecord.of(topic, null, value));
+            assertThat(stored).succeedsWithin(TIMEOUT);
+            return stored.join();
+        }
+    }
+
+    private void assertReads(WeirClient through, byte[] value) {
+        try (var reader = through.reader(ReaderConfig.DEFAULT)) {
+            reader.assign(topic, StartPosition.EARLIEST);
+            var records = reader.poll(TIMEOUT);
+            assertThat(records).hasSize(1);
+            assertThat(ByteBuffer.wrap(value).mismatch(records.getFirst().record().value()))
+                    .isEqualTo(-1);
+        }
+    }
+
+    private int follower() {
+        return leader % 3 + 1;
+    }
+
+    private static ConnectionConfig via(int node) {
+        return ConnectionConfig.of(address(node)).withRouting(LeaderRouting.VIA_BOOTSTRAP);
+    }
+
+    private static String address(int node) {
+        return "127.0.0.1:" + cluster.node(node).port();
+    }
+
+    private static byte[] random(int size) {
+        var bytes = new byte[size];
+        new Random(size).nextBytes(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.client.core.ProducerCore;
+import dev.weir.record.Compression;
+
+import io.grpc.ManagedChannel;
+
+/// The largest batch with a single record that a producer can send to a partition.
+///
+/// It is checked before a large record is accepted. A node closes the whole stream when a message
+/// exceeds its limit, and a batch above the stream's credit or the producer's memory would wait
+/// until it times out.
+///
+/// @param bytes the uncompressed size of the batch, inclusive
+/// @param remedy what allows a larger record, for error messages
+record RecordSizeLimit(int bytes, String remedy) {
+
+    /// Applies without asking the cluster. The topic may still reject a smaller batch.
+    static final RecordSizeLimit INITIAL =
+            new RecordSizeLimit(
+                    ProducerConfig.MAX_BATCH_BYTES,
+                    "send it outside of a callback, where the topic's limit can be looked up");
+
+    private static final String TOPIC_LIMIT = "max.message.bytes";
+
+    /// Compression can enlarge a batch, by less than this fraction.
+    private static final int COMPRESSION_MARGIN_DIVISOR = 64;
+
+    /// Asks the partition's leader for its limits and the topic's, and returns the lowest one.
+    /// Blocks for up to the timeout of `calls`.
+    ///
+    /// @throws ClientException if the leader cannot be asked
+    static RecordSizeLimit fetch(Calls calls, TopicPartition partition, ProducerConfig config) {
+        return calls.askLeader(
+                partition,
+                leader ->
+                        ofTopic(calls, leader, partition.topic())
+                                .min(ofNode(calls, leader, config.compression()))
+                                .min(of(config.memoryBytes(), "the producer's memoryBytes")));
+    }
+
+    private static RecordSizeLimit ofTopic(Calls calls, ManagedChannel leader, String topic) {
+        long bytes =
+                calls.describeTopic(leader, topic).getTopic().getConfigsList().stream()
+                        .filter(entry -> entry.getName().equals(TOPIC_LIMIT))
+                        .mapToLong(entry -> Long.parseLong(entry.getValue()))
+                        .findFirst()
+                        .orElse(ProducerConfig.MAX_BATCH_BYTES);
+        return of(bytes, TOPIC_LIMIT + " of topic " + topic);
+    }
+
+    private static RecordSizeLimit ofNode(
+            Calls calls, ManagedChannel leader, Compression compression) {
+        var limits =
+                calls.withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(leader))
+                        .getServerInfo(GetServerInfoRequest.getDefaultInstance())
+                        .getLimits();
+        long creditBytes = limits.getInitialProduceCreditBytes();
+        long requestBytes = Math.min(creditBytes, limits.getMaxMessageBytes());
+        long marginBytes =
+                ProducerCore.REQUEST_OVERHEAD_BYTES
+                        + (compression == Compression.NONE
+                                ? 0
+                                : requestBytes / COMPRESSION_MARGIN_DIVISOR);
+        var key =
+                creditBytes < limits.getMaxMessageBytes()
+                        ? "produce.credit.bytes"
+                        : "message.max.bytes";
+        return of(requestBytes - marginBytes, key + " in the configuration of the nodes");
+    }
+
+    private static RecordSizeLimit of(long bytes, String setting) {
+        return new RecordSizeLimit(Math.clamp(bytes, 0, Integer.MAX_VALUE), "increase " + setting);
+    }
+
+    private RecordSizeLimit min(RecordSizeLimit other) {
+        return other.bytes < bytes ? other : this;
+    }
+}
