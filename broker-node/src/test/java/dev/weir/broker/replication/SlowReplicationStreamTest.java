@@ -31,7 +31,12 @@ class SlowReplicationStreamTest {
     @BeforeEach
     void connect() {
         addresses.put(LEADER, new Endpoint("127.0.0.1", link.port()));
-        follower.connect(leader, Lane.IN_SYNC);
+        // In a cold JVM the first attempt can time out. A replica then tries again, too.
+        while (leader.received.isEmpty()) {
+            follower.broken.clear();
+            follower.open(LEADER, Lane.IN_SYNC);
+            await("a session", () -> !leader.received.isEmpty() || !follower.broken.isEmpty());
+        }
         // Less than one HTTP/2 frame of 512 KiB per timeout.
         link.limit(200_000);
     }
