@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assign
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,6 +39,11 @@ public final class ConsumerGroupHeartbeatHandler
     static final int LEAVES_FOR_A_WHILE = -2;
 
     private static final int REBALANCE_MS = 60_000;
+
+    private static final int SUBSCRIBED_TOPICS_MAX = 10_000;
+
+    /// A member is stored as one record of at most 1 MiB, which also holds its partitions.
+    private static final int SUBSCRIPTION_BYTES_MAX = 500_000;
 
     /// The longest heartbeat interval of a member that is waiting for partitions.
     private static final int SOON_MS = 500;
@@ -77,7 +83,10 @@ public final class ConsumerGroupHeartbeatHandler
                 request.memberEpoch() == 0
                         && request.subscribedTopicNames() == null
                         && request.subscribedTopicRegex() == null;
-        if (request.memberEpoch() < LEAVES_FOR_A_WHILE || isNameless || isAimless) {
+        if (request.memberEpoch() < LEAVES_FOR_A_WHILE
+                || isNameless
+                || isAimless
+                || isSubscriptionTooLarge(request)) {
             return Errors.INVALID_REQUEST;
         }
         var assignor = request.serverAssignor();
@@ -85,6 +94,19 @@ public final class ConsumerGroupHeartbeatHandler
             return Errors.UNSUPPORTED_ASSIGNOR;
         }
         return Errors.NONE;
+    }
+
+    private static boolean isSubscriptionTooLarge(ConsumerGroupHeartbeatRequestData request) {
+        var topics = request.subscribedTopicNames();
+        return topics != null
+                && (topics.size() > SUBSCRIBED_TOPICS_MAX
+                        || topics.stream()
+                                        .mapToLong(
+                                                name ->
+                                                        name.getBytes(StandardCharsets.UTF_8)
+                                                                .length)
+                                        .sum()
+                                > SUBSCRIPTION_BYTES_MAX);
     }
 
     private static Optional<Assignor> assignor(String name) {
