@@ -200,7 +200,8 @@ final class GroupHeartbeatMember extends GroupClient {
                 }
             }
             case GroupEffect.CallAnswered(_, var refusal)
-                    when refusal.equals(Optional.of(GroupRefusal.UNKNOWN_MEMBER)) ->
+                    when refusal.equals(Optional.of(GroupRefusal.UNKNOWN_MEMBER))
+                            || refusal.equals(Optional.of(GroupRefusal.FENCED_EPOCH)) ->
                     rejoin();
             case GroupEffect.CallAnswered _ -> {
                 simulation.tally().turnedAway++;

@@ -97,7 +97,7 @@ final class GroupPatience {
                     known.mayGoAtMs = nowMs + settings.beatSessionMs();
                 }
             }
-            case GroupEvent.Parted(_, var memberId, boolean isComingBack) -> {
+            case GroupEvent.Parted(_, var memberId, _, boolean isComingBack) -> {
                 var known = members.get(memberId);
                 if (known != null && !isComingBack) {
                     known.hasLeft = true;

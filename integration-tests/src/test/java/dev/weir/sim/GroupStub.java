@@ -165,7 +165,12 @@ final class GroupStub extends GroupClient {
                 readings.end(readings.partitions());
                 forget();
             }
-            case INSTANCE_ID_IN_USE, GROUP_FULL, GROUP_NOT_EMPTY, OTHER_KIND, UNKNOWN_GROUP -> {
+            case INSTANCE_ID_IN_USE,
+                    GROUP_FULL,
+                    GROUP_NOT_EMPTY,
+                    OTHER_KIND,
+                    UNKNOWN_GROUP,
+                    FENCED_EPOCH -> {
                 simulation.tally().turnedAway++;
                 exit();
                 return;

@@ -135,6 +135,12 @@ final class PlantedGroupBugs {
                             "        if (isOwned) {",
                             "        if (isOwned && set.offsets().isEmpty()) {"),
                     inGroup(
+                            "a heartbeat member is not asked for a report that it will not send",
+                            "L",
+                            "OwnershipReports",
+                            "        return isNeeded;",
+                            "        return false;"),
+                    inGroup(
                             "a deleted topic's last commit stays",
                             "L",
                             "ConsumerGroup",

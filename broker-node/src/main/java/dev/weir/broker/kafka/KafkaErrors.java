@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 
 import org.apache.kafka.common.protocol.Errors;
@@ -65,5 +66,16 @@ public final class KafkaErrors {
                     INTERNAL_ERROR ->
                     Errors.UNKNOWN_SERVER_ERROR;
         };
+    }
+
+    /// Returns the code for a request that refers to an existing topic or partition. Kafka only
+    /// looks these up, so an invalid name or a negative partition number is simply unknown.
+    public static Errors ofLookup(ApiError error) {
+        boolean isUnknown =
+                error.reason() == ErrorReason.INVALID_TOPIC_NAME
+                        || (error.reason() == ErrorReason.INVALID_REQUEST
+                                && error.violations().stream()
+                                        .anyMatch(field -> field.subject().equals("partition")));
+        return isUnknown ? Errors.UNKNOWN_TOPIC_OR_PARTITION : of(error.reason());
     }
 }

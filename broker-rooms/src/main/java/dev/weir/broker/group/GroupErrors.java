@@ -87,6 +87,12 @@ public final class GroupErrors {
                     ApiError.of(
                             ErrorReason.MEMBER_MOVED,
                             "the member of " + name + " has joined on another stream");
+            case FENCED_EPOCH ->
+                    ApiError.of(
+                            ErrorReason.FENCED_MEMBER_EPOCH,
+                            "the member of "
+                                    + name
+                                    + " sent an epoch that it was not given; join again");
             case REBALANCE_TIMED_OUT ->
                     ApiError.of(
                             ErrorReason.REBALANCE_TIMED_OUT,

@@ -144,22 +144,27 @@ public final class Memberships {
 
     /// Such a member goes.
     ///
+    /// @param instanceId empty if the request has none
     /// @param isComingBack whether its partitions wait for it
     /// @return fails with an [ApiException]
     public CompletionStage<Void> part(
-            String group, String memberId, boolean isComingBack, Caller caller) {
+            String group, String memberId, String instanceId, boolean isComingBack, Caller caller) {
         require(group, Operation.READ, caller);
         return calls.ask(
-                group, number -> new GroupEvent.Parted(number, memberId, isComingBack), _ -> null);
+                group,
+                number -> new GroupEvent.Parted(number, memberId, instanceId, isComingBack),
+                _ -> null);
     }
 
     /// Somebody got so far: a member of either kind, or a program that reads for a group without
     /// members.
     ///
     /// @param who a generation below 0 marks a commit from outside the group
+    /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)
     public CompletionStage<CommitAnswer> commit(
             String group,
             ClassicEvent.Who who,
+            boolean supportsMemberEpoch,
             Collection<GroupAdmin.OffsetToSet> wanted,
             Caller caller) {
         require(group, Operation.READ, caller);
@@ -180,7 +185,9 @@ public final class Memberships {
         }
         return calls.<CommitAnswer>ask(
                         group,
-                        number -> new GroupEvent.Progressed(number, who, offsets),
+                        number ->
+                                new GroupEvent.Progressed(
+                                        number, who, offsets, supportsMemberEpoch),
                         effect -> {
                             var taken = (GroupEffect.ProgressTaken) effect;
                             if (taken.why().isPresent()) {

@@ -76,7 +76,8 @@ public final class ConsumerGroupDescribeHandler
                 group.members().stream()
                         .mapToInt(member -> Math.toIntExact(member.state().epoch()))
                         .max()
-                        .orElse(0);
+                        // A group without members has had some, so its epoch is not 0.
+                        .orElse(1);
         var described = new DescribedGroup();
         if (request.includeAuthorizedOperations()) {
             described.setAuthorizedOperations(
@@ -108,7 +109,7 @@ public final class ConsumerGroupDescribeHandler
                 .setClientId(member.client().id())
                 .setClientHost(member.client().host())
                 .setSubscribedTopicNames(List.copyOf(wanted.topics()))
-                .setSubscribedTopicRegex(Members.orNull(wanted.pattern()))
+                .setSubscribedTopicRegex(wanted.pattern())
                 .setAssignment(assignment(member.grants().keySet(), image))
                 .setTargetAssignment(assignment(seen.target(), image))
                 .setMemberType(CONSUMER);

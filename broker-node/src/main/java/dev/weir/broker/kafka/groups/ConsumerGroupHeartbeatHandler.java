@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.groups;
 
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.Memberships;
 import dev.weir.broker.group.core.Assignor;
 import dev.weir.broker.group.core.GroupEffect;
@@ -19,8 +20,8 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assignment;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,11 +41,6 @@ public final class ConsumerGroupHeartbeatHandler
 
     private static final int REBALANCE_MS = 60_000;
 
-    private static final int SUBSCRIBED_TOPICS_MAX = 10_000;
-
-    /// A member is stored as one record of at most 1 MiB, which also holds its partitions.
-    private static final int SUBSCRIPTION_BYTES_MAX = 500_000;
-
     /// The longest heartbeat interval of a member that is waiting for partitions.
     private static final int SOON_MS = 500;
 
@@ -56,37 +52,29 @@ public final class ConsumerGroupHeartbeatHandler
 
     @Override
     public void handle(ConsumerGroupHeartbeatRequestData request, Call call) {
-        var wrong = wrong(request);
+        var wrong = wrong(request, call.version());
         if (wrong != Errors.NONE) {
-            call.answer(refused(request, wrong));
+            call.answer(refused(wrong));
             return;
         }
         var regex = request.subscribedTopicRegex();
         if (regex != null
                 && BoundedPattern.compile(regex) instanceof PatternResult.Rejected(var reason)) {
             call.answer(
-                    refused(request, Errors.INVALID_REGULAR_EXPRESSION)
+                    refused(Errors.INVALID_REGULAR_EXPRESSION)
                             .setErrorMessage("SubscribedTopicRegex " + reason));
             return;
         }
         boolean isGoing = request.memberEpoch() < 0;
         var _ =
                 (isGoing ? part(request, call) : beat(request, call))
-                        .exceptionally(failure -> refused(request, code(failure)))
+                        .exceptionally(failure -> refused(code(failure)))
                         .thenAccept(call::answer);
     }
 
     /// What no member can say.
-    private static Errors wrong(ConsumerGroupHeartbeatRequestData request) {
-        boolean isNameless = request.memberId().isEmpty() && request.memberEpoch() != 0;
-        boolean isAimless =
-                request.memberEpoch() == 0
-                        && request.subscribedTopicNames() == null
-                        && request.subscribedTopicRegex() == null;
-        if (request.memberEpoch() < LEAVES_FOR_A_WHILE
-                || isNameless
-                || isAimless
-                || isSubscriptionTooLarge(request)) {
+    private static Errors wrong(ConsumerGroupHeartbeatRequestData request, short version) {
+        if (!isWellFormed(request, version)) {
             return Errors.INVALID_REQUEST;
         }
         var assignor = request.serverAssignor();
@@ -96,17 +84,30 @@ public final class ConsumerGroupHeartbeatHandler
         return Errors.NONE;
     }
 
-    private static boolean isSubscriptionTooLarge(ConsumerGroupHeartbeatRequestData request) {
-        var topics = request.subscribedTopicNames();
-        return topics != null
-                && (topics.size() > SUBSCRIBED_TOPICS_MAX
-                        || topics.stream()
-                                        .mapToLong(
-                                                name ->
-                                                        name.getBytes(StandardCharsets.UTF_8)
-                                                                .length)
-                                        .sum()
-                                > SUBSCRIPTION_BYTES_MAX);
+    /// Applies the validation rules of KIP-848. From version 1, clients choose their member ids
+    /// (KIP-1082).
+    private static boolean isWellFormed(ConsumerGroupHeartbeatRequestData request, short version) {
+        boolean needsMemberId = version >= 1 || request.memberEpoch() != 0;
+        if ((needsMemberId && isBlank(request.memberId()))
+                || isBlank(request.groupId())
+                || isBlank(request.instanceId())
+                || isBlank(request.rackId())) {
+            return false;
+        }
+        return switch (request.memberEpoch()) {
+            case 0 ->
+                    request.rebalanceTimeoutMs() != -1
+                            && request.topicPartitions() != null
+                            && request.topicPartitions().isEmpty()
+                            && (request.subscribedTopicNames() != null
+                                    || request.subscribedTopicRegex() != null);
+            case LEAVES_FOR_A_WHILE -> request.instanceId() != null;
+            default -> request.memberEpoch() >= -1;
+        };
+    }
+
+    private static boolean isBlank(@Nullable String text) {
+        return text != null && text.isBlank();
     }
 
     private static Optional<Assignor> assignor(String name) {
@@ -118,6 +119,9 @@ public final class ConsumerGroupHeartbeatHandler
     }
 
     private static Errors code(Throwable failure) {
+        if (GroupCodes.hasReason(failure, ErrorReason.MEMBER_MOVED)) {
+            return Errors.FENCED_INSTANCE_ID;
+        }
         var error = GroupCodes.of(failure);
         // The group's members are of another kind.
         return error == Errors.NON_EMPTY_GROUP ? Errors.GROUP_ID_NOT_FOUND : error;
@@ -130,6 +134,7 @@ public final class ConsumerGroupHeartbeatHandler
                                 groups.part(
                                         request.groupId(),
                                         request.memberId(),
+                                        Members.text(request.instanceId()),
                                         request.memberEpoch() == LEAVES_FOR_A_WHILE,
                                         call.caller()))
                 .thenApply(
@@ -165,14 +170,13 @@ public final class ConsumerGroupHeartbeatHandler
                 .thenApply(
                         answer ->
                                 answer.map(ConsumerGroupHeartbeatHandler::response)
-                                        .orElseGet(() -> fullHeartbeatRequired(request)));
+                                        .orElseGet(() -> fullHeartbeatRequired()));
     }
 
     /// KIP-848 has no way to ask for a full heartbeat. After this retriable error both the Java
     /// client and librdkafka look up the coordinator and send one.
-    private static ConsumerGroupHeartbeatResponseData fullHeartbeatRequired(
-            ConsumerGroupHeartbeatRequestData request) {
-        return refused(request, Errors.NOT_COORDINATOR)
+    private static ConsumerGroupHeartbeatResponseData fullHeartbeatRequired() {
+        return refused(Errors.NOT_COORDINATOR)
                 .setErrorMessage(
                         "The coordinator needs the member's owned partitions; send a full"
                                 + " heartbeat.");
@@ -233,12 +237,9 @@ public final class ConsumerGroupHeartbeatHandler
         return assignment;
     }
 
-    private static ConsumerGroupHeartbeatResponseData refused(
-            ConsumerGroupHeartbeatRequestData request, Errors why) {
+    private static ConsumerGroupHeartbeatResponseData refused(Errors why) {
         return new ConsumerGroupHeartbeatResponseData()
                 .setErrorCode(why.code())
-                .setErrorMessage(why.message())
-                .setMemberId(request.memberId())
-                .setMemberEpoch(request.memberEpoch());
+                .setErrorMessage(why.message());
     }
 }

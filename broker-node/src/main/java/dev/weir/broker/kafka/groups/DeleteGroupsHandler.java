@@ -9,6 +9,8 @@ import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 
+import java.util.LinkedHashSet;
+
 /// Forgets groups without members.
 public final class DeleteGroupsHandler implements Handler<DeleteGroupsRequestData> {
 
@@ -22,7 +24,7 @@ public final class DeleteGroupsHandler implements Handler<DeleteGroupsRequestDat
     public void handle(DeleteGroupsRequestData request, Call call) {
         var _ =
                 Several.ask(
-                                request.groupsNames(),
+                                new LinkedHashSet<>(request.groupsNames()),
                                 name ->
                                         groups.delete(name, call.caller())
                                                 .thenApply(

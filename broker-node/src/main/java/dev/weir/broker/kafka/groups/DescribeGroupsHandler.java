@@ -92,10 +92,8 @@ public final class DescribeGroupsHandler implements Handler<DescribeGroupsReques
                         .setMemberId(member.memberId())
                         .setGroupInstanceId(Members.orNull(member.instanceId()))
                         .setClientId(member.clientId())
-                        .setClientHost(member.host());
-        return protocol.isEmpty()
-                ? told
-                : told.setMemberMetadata(member.metadata(protocol).copy())
+                        .setClientHost(member.host())
                         .setMemberAssignment(member.assignment().copy());
+        return protocol.isEmpty() ? told : told.setMemberMetadata(member.metadata(protocol).copy());
     }
 }

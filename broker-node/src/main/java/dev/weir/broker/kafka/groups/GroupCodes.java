@@ -25,19 +25,26 @@ final class GroupCodes {
             case NO_COMMON_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+            case MEMBER_EPOCH_REQUIRED -> Errors.UNSUPPORTED_VERSION;
             case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
         };
     }
 
     /// What a room threw, or a call of it failed with.
     static Errors of(Throwable failure) {
-        var cause =
-                failure instanceof CompletionException && failure.getCause() != null
-                        ? failure.getCause()
-                        : failure;
-        return cause instanceof ApiException refused
+        return cause(failure) instanceof ApiException refused
                 ? of(refused.error().reason())
                 : Errors.UNKNOWN_SERVER_ERROR;
+    }
+
+    static boolean hasReason(Throwable failure, ErrorReason reason) {
+        return cause(failure) instanceof ApiException refused && refused.error().reason() == reason;
+    }
+
+    private static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null
+                ? failure.getCause()
+                : failure;
     }
 
     private static Errors of(ErrorReason reason) {

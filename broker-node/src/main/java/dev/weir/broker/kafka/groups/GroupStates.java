@@ -13,7 +13,7 @@ final class GroupStates {
     private GroupStates() {}
 
     static String type(GroupSnapshot group) {
-        return group.isConsumerProtocol() ? "Consumer" : "Classic";
+        return group.isConsumerProtocol() ? "consumer" : "classic";
     }
 
     static String protocolType(GroupSnapshot group) {

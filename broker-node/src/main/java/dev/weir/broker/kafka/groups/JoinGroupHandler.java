@@ -32,9 +32,10 @@ public final class JoinGroupHandler implements Handler<JoinGroupRequestData> {
 
     @Override
     public void handle(JoinGroupRequestData request, Call call) {
+        short version = call.version();
         if (request.sessionTimeoutMs() < ClassicSettings.MIN_SESSION_TIMEOUT_MS
                 || request.sessionTimeoutMs() > ClassicSettings.MAX_SESSION_TIMEOUT_MS) {
-            call.answer(refused(request, Errors.INVALID_SESSION_TIMEOUT));
+            call.answer(refused(request, version, Errors.INVALID_SESSION_TIMEOUT));
             return;
         }
         var line = call.ofConnection(JoinedLine.class, JoinedLine::new);
@@ -57,7 +58,7 @@ public final class JoinGroupHandler implements Handler<JoinGroupRequestData> {
                                                 call.caller(),
                                                 line::onceCut))
                         .thenApply(answer -> response(answer, request, call.version()))
-                        .exceptionally(failure -> refused(request, GroupCodes.of(failure)))
+                        .exceptionally(failure -> refused(request, version, GroupCodes.of(failure)))
                         .thenAccept(call::answer);
     }
 
@@ -83,10 +84,11 @@ public final class JoinGroupHandler implements Handler<JoinGroupRequestData> {
         return switch (answer) {
             case ClassicAnswer.Joined joined -> joined(joined, version);
             case ClassicAnswer.IdGiven(var memberId) ->
-                    refused(request, Errors.MEMBER_ID_REQUIRED).setMemberId(memberId);
+                    refused(request, version, Errors.MEMBER_ID_REQUIRED).setMemberId(memberId);
             case ClassicAnswer.Refused(var why) ->
                     refused(
                             request,
+                            version,
                             why == ClassicRefusal.OTHER_KIND
                                     ? Errors.INCONSISTENT_GROUP_PROTOCOL
                                     : GroupCodes.of(why));
@@ -117,11 +119,12 @@ public final class JoinGroupHandler implements Handler<JoinGroupRequestData> {
         return response;
     }
 
-    private static JoinGroupResponseData refused(JoinGroupRequestData request, Errors why) {
+    private static JoinGroupResponseData refused(
+            JoinGroupRequestData request, short version, Errors why) {
         return new JoinGroupResponseData()
                 .setErrorCode(why.code())
                 .setGenerationId(-1)
-                .setProtocolName("")
+                .setProtocolName(version >= FIRST_WITH_TYPE ? null : "")
                 .setMemberId(request.memberId());
     }
 }

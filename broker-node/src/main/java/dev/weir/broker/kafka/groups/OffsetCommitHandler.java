@@ -32,6 +32,7 @@ import java.util.function.BiFunction;
 public final class OffsetCommitHandler implements Handler<OffsetCommitRequestData> {
 
     private static final int FIRST_WITH_GROUP_NOT_FOUND = 9;
+    private static final int FIRST_WITH_MEMBER_EPOCH = 9;
     private static final int FIRST_WITH_IDS = 10;
 
     private final Memberships groups;
@@ -59,7 +60,14 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
                         request.groupInstanceId(),
                         request.generationIdOrMemberEpoch());
         var _ =
-                Several.one(() -> groups.commit(request.groupId(), who, wanted, call.caller()))
+                Several.one(
+                                () ->
+                                        groups.commit(
+                                                request.groupId(),
+                                                who,
+                                                call.version() >= FIRST_WITH_MEMBER_EPOCH,
+                                                wanted,
+                                                call.caller()))
                         .thenApply(answer -> response(request, call.version(), answer))
                         .exceptionally(
                                 failure -> {
@@ -123,7 +131,7 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
         }
         return why.reason() == ErrorReason.FENCED_MEMBER_EPOCH
                 ? Errors.STALE_MEMBER_EPOCH
-                : KafkaErrors.of(why.reason());
+                : KafkaErrors.ofLookup(why);
     }
 
     private static OffsetCommitResponseData response(
@@ -131,6 +139,9 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
             BiFunction<OffsetCommitRequestTopic, OffsetCommitRequestPartition, Errors> code) {
         var response = new OffsetCommitResponseData();
         for (var topic : request.topics()) {
+            if (topic.partitions().isEmpty()) {
+                continue;
+            }
             var told =
                     new OffsetCommitResponseTopic()
                             .setName(topic.name())

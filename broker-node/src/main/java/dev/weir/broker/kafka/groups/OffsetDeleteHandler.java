@@ -55,6 +55,7 @@ public final class OffsetDeleteHandler implements Handler<OffsetDeleteRequestDat
         }
         var topics =
                 request.topics().stream()
+                        .filter(topic -> !topic.partitions().isEmpty())
                         .map(topic -> Several.one(() -> delete(group, topic, call)))
                         .toList();
         return CompletableFuture.allOf(topics.toArray(CompletableFuture<?>[]::new))

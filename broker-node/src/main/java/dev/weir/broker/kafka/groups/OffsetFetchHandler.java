@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.groups;
 
 import dev.weir.broker.group.OwnGroups;
 import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
@@ -30,6 +31,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /// Says how far groups got. Of a group that nobody knows that is nowhere, and no error.
 public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData> {
@@ -55,14 +58,10 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
                 Several.ask(
                                 asked,
                                 group ->
-                                        groups.offsets(group.groupId(), call.caller())
-                                                .thenApply(
-                                                        offsets ->
-                                                                response(group, offsets, isById)),
-                                (group, why) ->
-                                        new OffsetFetchResponseGroup()
-                                                .setGroupId(group.groupId())
-                                                .setErrorCode(why.code()))
+                                        checkMember(group, call)
+                                                .thenCompose(
+                                                        error -> fetch(group, error, isById, call)),
+                                OffsetFetchHandler::refused)
                         .thenAccept(
                                 found ->
                                         call.answer(
@@ -73,6 +72,47 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
                                                                 call.version())
                                                         : new OffsetFetchResponseData()
                                                                 .setGroups(found)));
+    }
+
+    /// A member of the consumer protocol sends its id and epoch, which must be current (KIP-848).
+    private CompletionStage<Errors> checkMember(OffsetFetchRequestGroup asked, Call call) {
+        if (asked.memberId() == null && asked.memberEpoch() < 0) {
+            return CompletableFuture.completedStage(Errors.NONE);
+        }
+        // If the group cannot be described, fetching its offsets reports the reason, if there is
+        // one.
+        return groups.describe(asked.groupId(), call.caller())
+                .thenApply(group -> checkMember(asked, group))
+                .exceptionally(_ -> Errors.NONE);
+    }
+
+    private static Errors checkMember(OffsetFetchRequestGroup asked, GroupSnapshot group) {
+        if (!group.isConsumerProtocol()) {
+            return Errors.NONE;
+        }
+        return group.members().stream()
+                .map(GroupSnapshot.Member::state)
+                .filter(member -> member.memberId().equals(asked.memberId()))
+                .findFirst()
+                .map(
+                        member ->
+                                member.epoch() == asked.memberEpoch()
+                                        ? Errors.NONE
+                                        : Errors.STALE_MEMBER_EPOCH)
+                .orElse(Errors.UNKNOWN_MEMBER_ID);
+    }
+
+    private CompletionStage<OffsetFetchResponseGroup> fetch(
+            OffsetFetchRequestGroup asked, Errors memberError, boolean isById, Call call) {
+        if (memberError != Errors.NONE) {
+            return CompletableFuture.completedStage(refused(asked, memberError));
+        }
+        return groups.offsets(asked.groupId(), call.caller())
+                .thenApply(offsets -> response(asked, offsets, isById));
+    }
+
+    private static OffsetFetchResponseGroup refused(OffsetFetchRequestGroup asked, Errors why) {
+        return new OffsetFetchResponseGroup().setGroupId(asked.groupId()).setErrorCode(why.code());
     }
 
     /// The only group of an older request, as newer ones have several.

@@ -105,9 +105,37 @@ final class ConsumerGroup {
                                     member ->
                                             presences.disconnect(
                                                     stream, time.nowMs() + patienceMs(member)));
-            case GroupEvent.Beat beat -> beat(beat, turn);
-            case GroupEvent.Parted parted -> part(parted, time, turn);
+            case GroupEvent.Beat beat -> {
+                if (beat.epoch() == 0
+                        || checkInstance(beat.call(), beat.memberId(), beat.instanceId(), turn)) {
+                    beat(beat, turn);
+                }
+            }
+            case GroupEvent.Parted parted -> {
+                if (checkInstance(parted.call(), parted.memberId(), parted.instanceId(), turn)) {
+                    part(parted, time, turn);
+                }
+            }
         }
+    }
+
+    /// Rejects a request with an instance id that is unknown or belongs to another member
+    /// (KIP-345).
+    ///
+    /// @return whether the request can proceed
+    private boolean checkInstance(long call, String memberId, String instanceId, GroupTurn turn) {
+        if (instanceId.isEmpty()
+                || contents.member(memberId)
+                        .filter(member -> member.instanceId().equals(instanceId))
+                        .isPresent()) {
+            return true;
+        }
+        boolean isTaken =
+                contents.members().stream()
+                        .anyMatch(member -> member.instanceId().equals(instanceId));
+        var refusal = isTaken ? GroupRefusal.MEMBER_MOVED : GroupRefusal.UNKNOWN_MEMBER;
+        turn.say(new GroupEffect.CallAnswered(call, Optional.of(refusal)));
+        return false;
     }
 
     private void part(GroupEvent.Parted parted, GroupTime time, GroupTurn turn) {
@@ -220,9 +248,11 @@ final class ConsumerGroup {
                         > known.filter(member -> !member.client().isSuspended())
                                 .map(MemberState::epoch)
                                 .orElse(0L);
+        boolean isActive = known.filter(member -> !member.client().isSuspended()).isPresent();
         var refusal =
                 isOther
-                        ? Optional.of(GroupRefusal.UNKNOWN_MEMBER)
+                        ? Optional.of(
+                                isActive ? GroupRefusal.FENCED_EPOCH : GroupRefusal.UNKNOWN_MEMBER)
                         : known.isEmpty()
                                 ? enter(Beats.newcomer(beat), turn)
                                 : Optional.<GroupRefusal>empty();

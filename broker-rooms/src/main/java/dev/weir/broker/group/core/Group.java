@@ -35,6 +35,10 @@ final class Group {
     private final ConsumerGroup consumers;
     private final ClassicGroup classic;
 
+    /// When the last offset of a group that never had members was deleted: wall clock, or 0. As in
+    /// Kafka, the group can be listed and deleted for a while. This is not persisted.
+    private long offsetsDeletedAtMs;
+
     /// @param config supplies the group's current configuration
     Group(String name, GroupSettings settings, Supplier<GroupConfig> config) {
         this.name = name;
@@ -45,7 +49,7 @@ final class Group {
 
     /// Whether there is nothing to remember.
     boolean isVoid() {
-        return contents.isVoid() && classic.isVoid();
+        return contents.isVoid() && classic.isVoid() && offsetsDeletedAtMs == 0;
     }
 
     /// A record of an earlier coordinator.
@@ -87,7 +91,13 @@ final class Group {
             }
             case GroupEvent.Classic(var asked) -> classic(asked, time, turn);
             case GroupEvent.Progressed progressed -> progress(progressed, image, turn);
-            case GroupEvent.OffsetsSet set -> set(set, image, turn);
+            case GroupEvent.OffsetsSet set -> {
+                boolean existed = !isVoid();
+                set(set, image, turn);
+                if (existed && isVoid()) {
+                    offsetsDeletedAtMs = time.wallMs();
+                }
+            }
             case GroupEvent.OffsetsAsked(long call) ->
                     turn.say(new GroupEffect.OffsetsShown(call, new TreeMap<>(contents.offsets())));
             case GroupEvent.Asked(long call) -> show(call, image, turn);
@@ -154,7 +164,9 @@ final class Group {
         refused.removeIf(partition -> topic(partition, image).isPresent());
         refused.forEach(offsets::remove);
         Optional<ClassicRefusal> refusal;
-        if (!contents.members().isEmpty()) {
+        if (!progressed.supportsMemberEpoch() && contents.member(who.memberId()).isPresent()) {
+            refusal = Optional.of(ClassicRefusal.MEMBER_EPOCH_REQUIRED);
+        } else if (!contents.members().isEmpty()) {
             var fenced = consumers.progress(who, offsets, turn);
             fenced.ifPresent(refused::addAll);
             refusal =
@@ -288,6 +300,7 @@ final class Group {
     }
 
     private void forget(GroupTurn turn) {
+        offsetsDeletedAtMs = 0;
         for (var partition : List.copyOf(contents.offsets().keySet())) {
             turn.write(new GroupRecord.OffsetRemoved(name, partition), contents);
         }
@@ -321,7 +334,8 @@ final class Group {
                 !hasMembers()
                         && !isVoid()
                         && time.mayExpire()
-                        && time.wallMs() - contents.idleSinceMs() >= retentionMs();
+                        && time.wallMs() - Math.max(contents.idleSinceMs(), offsetsDeletedAtMs)
+                                >= retentionMs();
         if (isForgotten) {
             forget(turn);
         }

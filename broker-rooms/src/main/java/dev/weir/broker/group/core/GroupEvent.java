@@ -68,7 +68,15 @@ public sealed interface GroupEvent {
     /// A member without a stream goes.
     ///
     /// @param isComingBack whether a static member's partitions wait for it
-    record Parted(long call, String memberId, boolean isComingBack) implements OfConsumers {}
+    /// @param instanceId empty if the member did not send one
+    record Parted(long call, String memberId, String instanceId, boolean isComingBack)
+            implements OfConsumers {
+
+        /// Creates the event for a request without an instance id.
+        public Parted(long call, String memberId, boolean isComingBack) {
+            this(call, memberId, "", isComingBack);
+        }
+    }
 
     /// A member of a classic group, or somebody who wants to be one, asks something.
     record Classic(ClassicEvent asked) implements GroupEvent {}
@@ -77,9 +85,22 @@ public sealed interface GroupEvent {
     /// that reads for a group that has none.
     ///
     /// @param who a generation below 0 marks a commit from outside the group
+    /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)
     record Progressed(
-            long call, ClassicEvent.Who who, SortedMap<TopicPartition, CommittedOffset> offsets)
-            implements GroupEvent {}
+            long call,
+            ClassicEvent.Who who,
+            SortedMap<TopicPartition, CommittedOffset> offsets,
+            boolean supportsMemberEpoch)
+            implements GroupEvent {
+
+        /// Creates the event for a request that supports both group protocols.
+        public Progressed(
+                long call,
+                ClassicEvent.Who who,
+                SortedMap<TopicPartition, CommittedOffset> offsets) {
+            this(call, who, offsets, true);
+        }
+    }
 
     /// Somebody wants to know how far the group got.
     record OffsetsAsked(long call) implements GroupEvent {}

@@ -5,8 +5,10 @@ package dev.weir.broker.group.core;
 public enum GroupRefusal {
     /// No such member: it left, was away for too long, or never was.
     UNKNOWN_MEMBER,
-    /// The same member has opened another stream.
+    /// The same member has opened another stream, or another member has taken its instance id.
     MEMBER_MOVED,
+    /// The member sent an epoch that the coordinator has not given to it.
+    FENCED_EPOCH,
     /// The member did not let go of partitions in time.
     REBALANCE_TIMED_OUT,
     /// A live member has this instance id.

@@ -341,7 +341,10 @@ public final class ClassicGroup {
     private Optional<ClassicRefusal> stranger(ClassicEvent.Who who) {
         if (!who.instanceId().isEmpty()) {
             var holder = seats.holder(who.instanceId());
-            if (holder != null && !holder.member().memberId().equals(who.memberId())) {
+            if (holder == null) {
+                return Optional.of(ClassicRefusal.UNKNOWN_MEMBER);
+            }
+            if (!holder.member().memberId().equals(who.memberId())) {
                 return Optional.of(ClassicRefusal.INSTANCE_REPLACED);
             }
         }

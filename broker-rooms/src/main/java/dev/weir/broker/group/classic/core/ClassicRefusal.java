@@ -23,6 +23,8 @@ public enum ClassicRefusal {
 
     /// A commit names a generation, but the group does not exist.
     UNKNOWN_GROUP,
+    /// A member of the consumer protocol committed with a request that has no member epoch.
+    MEMBER_EPOCH_REQUIRED,
     /// This node does not coordinate the group, or no longer. Whoever asked looks for it anew.
     NOT_COORDINATOR
 }
