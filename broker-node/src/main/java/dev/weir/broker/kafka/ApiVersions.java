@@ -10,8 +10,16 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureK
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.regex.Pattern;
+
 /// Says which requests are served, and in which versions: a client's first question.
 final class ApiVersions implements Handler<ApiVersionsRequestData> {
+
+    private static final int FIRST_WITH_SOFTWARE = 3;
+
+    /// The form of a client's software name and version (KIP-511).
+    private static final Pattern SOFTWARE =
+            Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?");
 
     private final Handlers handlers;
 
@@ -21,7 +29,15 @@ final class ApiVersions implements Handler<ApiVersionsRequestData> {
 
     @Override
     public void handle(ApiVersionsRequestData request, Call call) {
-        call.answer(answer(Errors.NONE));
+        boolean isValid =
+                call.version() < FIRST_WITH_SOFTWARE
+                        || (SOFTWARE.matcher(request.clientSoftwareName()).matches()
+                                && SOFTWARE.matcher(request.clientSoftwareVersion()).matches());
+        call.answer(
+                isValid
+                        ? answer(Errors.NONE)
+                        : new ApiVersionsResponseData()
+                                .setErrorCode(Errors.INVALID_REQUEST.code()));
     }
 
     /// @param error whether the question was understood

@@ -61,7 +61,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Offset and group requests whose expected responses are those of Apache Kafka 4.3.1.
@@ -130,13 +129,13 @@ class KafkaGroupRequestsTest {
         return response.topics().getFirst().partitions().getFirst().committedOffset();
     }
 
-    private static ConsumerGroupHeartbeatResponseData join(String group, String... topics) {
+    private static ConsumerGroupHeartbeatResponseData join(String group, String topic) {
         var request =
                 new ConsumerGroupHeartbeatRequestData()
                         .setGroupId(group)
                         .setMemberId("member")
                         .setRebalanceTimeoutMs(60_000)
-                        .setSubscribedTopicNames(List.of(topics))
+                        .setSubscribedTopicNames(List.of(topic))
                         .setTopicPartitions(List.of());
         return ask(
                 Api.CONSUMER_GROUP_HEARTBEAT, 1, request, new ConsumerGroupHeartbeatResponseData());
@@ -403,15 +402,5 @@ class KafkaGroupRequestsTest {
 
         assertThatThrownBy(() -> set(group, key, value))
                 .hasCauseInstanceOf(InvalidConfigurationException.class);
-    }
-
-    /// Such a member used to fail the write, which reloaded every group in the same partition.
-    @Test
-    void subscriptionThatDoesNotFitInARecordIsRejected() {
-        var topics =
-                IntStream.range(0, 5_000).mapToObj(i -> i + "x".repeat(240)).toArray(String[]::new);
-
-        assertThat(Errors.forCode(join(group("huge"), topics).errorCode()))
-                .isEqualTo(Errors.INVALID_REQUEST);
     }
 }

@@ -112,11 +112,13 @@ class KafkaOffsetsTest {
 
     @Test
     void tiersHaveNoBounds() {
-        for (long tier : new long[] {-5, -6, Long.MIN_VALUE}) {
+        for (long tier : new long[] {-5, -6}) {
             assertThat(offset(epoch, tier).errorCode()).isZero();
             assertThat(offset(epoch, tier).offset()).isEqualTo(-1);
         }
         assertThat(offset(epoch, -4).offset()).isZero();
+        assertThat(offset(epoch, Long.MIN_VALUE).errorCode())
+                .isEqualTo(Errors.UNSUPPORTED_VERSION.code());
     }
 
     @Test

@@ -76,6 +76,13 @@ final class KeptKeys {
                 words("false"),
                 "false",
                 "All records are on the nodes' disks.");
+        for (var name : List.of("remote.log.copy.disable", "remote.log.delete.on.disable")) {
+            ofTopic(
+                    name,
+                    new ConfigKey.Type.Choice(YES_OR_NO),
+                    "false",
+                    "As `remote.storage.enable`.");
+        }
         ofTopic("local.retention.ms", number(-2, FOREVER), "-2", "As `remote.storage.enable`.");
         ofTopic("local.retention.bytes", number(-2, FOREVER), "-2", "As `remote.storage.enable`.");
         for (var side : List.of("leader", "follower")) {

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.kafka.Call;
+import dev.weir.metadata.image.ClusterImage;
 
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
+import java.util.Set;
 
 /// Answers about what Weir does not have. Programs ask in passing, and go on when they hear that
 /// there is nothing. Stateless.
@@ -31,6 +33,17 @@ final class Absent {
     private static final String REASSIGNMENT =
             "Weir places replicas itself and does not move them on request";
 
+    private static final Set<String> TRANSACTION_STATES =
+            Set.of(
+                    "Empty",
+                    "Ongoing",
+                    "PrepareCommit",
+                    "PrepareAbort",
+                    "CompleteCommit",
+                    "CompleteAbort",
+                    "Dead",
+                    "PrepareEpochFence");
+
     private Absent() {}
 
     static void reassignments(ListPartitionReassignmentsRequestData request, Call call) {
@@ -38,54 +51,59 @@ final class Absent {
     }
 
     /// Refuses to move replicas; what is to be stopped does not run.
-    static void reassign(AlterPartitionReassignmentsRequestData request, Call call) {
-        var topics =
-                request.topics().stream()
-                        .map(
-                                topic ->
-                                        new ReassignableTopicResponse()
-                                                .setName(topic.name())
-                                                .setPartitions(
-                                                        topic.partitions().stream()
-                                                                .map(Absent::reassigned)
-                                                                .toList()))
-                        .toList();
-        call.answer(
-                new AlterPartitionReassignmentsResponseData()
-                        .setErrorMessage(null)
-                        .setResponses(topics));
+    static void reassign(
+            AlterPartitionReassignmentsRequestData request, Call call, ClusterImage image) {
+        var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
+        for (var topic : request.topics()) {
+            response.setAllowReplicationFactorChange(request.allowReplicationFactorChange());
+            int count =
+                    image.topics()
+                            .topic(topic.name())
+                            .map(found -> found.partitions().size())
+                            .orElse(0);
+            var partitions =
+                    topic.partitions().stream().map(each -> reassigned(each, count)).toList();
+            response.responses()
+                    .add(
+                            new ReassignableTopicResponse()
+                                    .setName(topic.name())
+                                    .setPartitions(partitions));
+        }
+        call.answer(response);
     }
 
     private static ReassignablePartitionResponse reassigned(
-            AlterPartitionReassignmentsRequestData.ReassignablePartition asked) {
+            AlterPartitionReassignmentsRequestData.ReassignablePartition asked,
+            int partitionCount) {
         var error =
                 asked.replicas() == null
                         ? Errors.NO_REASSIGNMENT_IN_PROGRESS
                         : Errors.INVALID_REQUEST;
+        if (asked.partitionIndex() < 0 || asked.partitionIndex() >= partitionCount) {
+            error = Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        }
         return new ReassignablePartitionResponse()
                 .setPartitionIndex(asked.partitionIndex())
                 .setErrorCode(error.code())
-                .setErrorMessage(asked.replicas() == null ? error.message() : REASSIGNMENT);
+                .setErrorMessage(error == Errors.INVALID_REQUEST ? REASSIGNMENT : error.message());
     }
 
     static void transactions(ListTransactionsRequestData request, Call call) {
-        call.answer(new ListTransactionsResponseData());
+        var unknown =
+                request.stateFilters().stream()
+                        .filter(state -> !TRANSACTION_STATES.contains(state))
+                        .toList();
+        call.answer(new ListTransactionsResponseData().setUnknownStateFilters(unknown));
     }
 
     static void transactions(DescribeTransactionsRequestData request, Call call) {
-        call.answer(
-                new DescribeTransactionsResponseData()
-                        .setTransactionStates(
-                                request.transactionalIds().stream()
-                                        .map(
-                                                id ->
-                                                        new TransactionState()
-                                                                .setTransactionalId(id)
-                                                                .setErrorCode(
-                                                                        Errors
-                                                                                .TRANSACTIONAL_ID_NOT_FOUND
-                                                                                .code()))
-                                        .toList()));
+        var response = new DescribeTransactionsResponseData();
+        for (var id : request.transactionalIds()) {
+            var error = id.isEmpty() ? Errors.INVALID_REQUEST : Errors.TRANSACTIONAL_ID_NOT_FOUND;
+            response.transactionStates()
+                    .add(new TransactionState().setTransactionalId(id).setErrorCode(error.code()));
+        }
+        call.answer(response);
     }
 
     static void quotas(DescribeClientQuotasRequestData request, Call call) {

@@ -32,6 +32,7 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.protocol.Errors;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -111,7 +112,7 @@ public record AdminHandlers(
                 .serve(
                         Api.ELECT_LEADERS,
                         ElectLeadersRequestData::new,
-                        new ElectLeadersHandler(room.cluster(), node))
+                        new ElectLeadersHandler(room.cluster(), node, access))
                 .serve(
                         Api.DELETE_RECORDS,
                         DeleteRecordsRequestData::new,
@@ -133,12 +134,16 @@ public record AdminHandlers(
                                                                 .setErrorMessage(null)),
                         (_, why) ->
                                 new UnregisterBrokerResponseData()
-                                        .setErrorCode(why.code())
+                                        .setErrorCode(
+                                                why.error() == Errors.INVALID_REQUEST
+                                                                && request.brokerId() < 1
+                                                        ? Errors.BROKER_ID_NOT_REGISTERED.code()
+                                                        : why.code())
                                         .setErrorMessage(why.message()))
                 .answer(call, List.of(request), List::getFirst);
     }
 
-    private static void absent(Handlers handlers) {
+    private void absent(Handlers handlers) {
         handlers.serve(
                         Api.LIST_PARTITION_REASSIGNMENTS,
                         ListPartitionReassignmentsRequestData::new,
@@ -146,7 +151,7 @@ public record AdminHandlers(
                 .serve(
                         Api.ALTER_PARTITION_REASSIGNMENTS,
                         AlterPartitionReassignmentsRequestData::new,
-                        Absent::reassign)
+                        (request, call) -> Absent.reassign(request, call, node.image()))
                 .serve(
                         Api.LIST_TRANSACTIONS,
                         ListTransactionsRequestData::new,

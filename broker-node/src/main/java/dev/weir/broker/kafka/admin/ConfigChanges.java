@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 
 /// Changes configurations that are named as Kafka names them.
 ///
@@ -51,7 +50,7 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
     /// Changes some keys.
     CompletionStage<?> alter(
             ConfigTarget target, List<Change> changes, boolean isCheck, Caller caller) {
-        var scope = target.scope(node);
+        var scope = scope(target);
         requireDistinctKeys(changes);
         var present = present(scope, changes, caller);
         var values = new TreeMap<String, Optional<String>>();
@@ -69,7 +68,7 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
     /// Sets these keys, and takes back all others.
     CompletionStage<?> replace(
             ConfigTarget target, List<Change> changes, boolean isCheck, Caller caller) {
-        var scope = target.scope(node);
+        var scope = scope(target);
         requireDistinctKeys(changes);
         var own =
                 switch (scope) {
@@ -87,6 +86,13 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
             values.put(key, Optional.of(required(key, change)));
         }
         return configs.alter(scope, values, isCheck, caller);
+    }
+
+    private Scope scope(ConfigTarget target) {
+        if (target.type() == ConfigTarget.TOPIC && target.name().isEmpty()) {
+            throw new ApiException(ApiError.badField("resource name", "must name a topic"));
+        }
+        return target.scope(node);
     }
 
     private static void requireDistinctKeys(List<Change> changes) {
@@ -150,9 +156,9 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
                 var words = new LinkedHashSet<String>();
                 present.stream()
                         .filter(value -> value.name().equals(key))
-                        .flatMap(value -> words(value.value()).stream())
+                        .flatMap(value -> ConfigType.elements(value.value()).stream())
                         .forEach(words::add);
-                var these = words(required(key, change));
+                var these = ConfigType.elements(required(key, change));
                 if (change.operation() == Operation.APPEND) {
                     words.addAll(these);
                 } else {
@@ -163,18 +169,12 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
         };
     }
 
-    private static List<String> words(String list) {
-        return list.isBlank()
-                ? List.of()
-                : Stream.of(list.split(",")).map(String::strip).distinct().toList();
-    }
-
     private static String required(String key, Change change) {
         var value = change.value();
         if (value == null) {
             throw new ApiException(
                     ApiError.of(ErrorReason.INVALID_REQUEST, change.name() + " has no value"));
         }
-        return ConfigType.isList(key) ? String.join(",", words(value)) : value;
+        return ConfigType.canonical(key, value);
     }
 }

@@ -33,7 +33,17 @@ record ConfigTarget(byte type, String name) {
         try {
             int id = Integer.parseInt(name);
             // Behind a gateway all nodes have one number; the node that is asked answers for it.
-            return node.isGateway() ? node.nodeId() : id;
+            if (node.isGateway()) {
+                return node.nodeId();
+            }
+            if (node.image().brokers().all().stream()
+                    .noneMatch(broker -> broker.registration().nodeId() == id)) {
+                throw new ApiException(
+                        ApiError.badField(
+                                "resource name",
+                                "must be the id of a registered broker, not " + id));
+            }
+            return id;
         } catch (NumberFormatException e) {
             throw new ApiException(ApiError.badField("resource name", "must be a broker's id"));
         }

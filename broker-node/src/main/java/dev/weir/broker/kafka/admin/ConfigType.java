@@ -5,6 +5,11 @@ import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.GroupConfigKeys;
 
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
 /// What values a setting has, in Kafka's numbers.
 enum ConfigType {
     UNKNOWN(0),
@@ -45,6 +50,31 @@ enum ConfigType {
                                             name.endsWith("ratio") ? DOUBLE : STRING;
                                 })
                 .orElse(UNKNOWN);
+    }
+
+    /// Returns a value of a key as Kafka would report it after parsing: without surrounding blanks,
+    /// a plus sign, upper-case booleans or repeated list elements. An invalid value stays invalid.
+    static String canonical(String name, String value) {
+        var text = value.strip();
+        try {
+            return switch (ofTopicKey(name)) {
+                case BOOLEAN -> text.toLowerCase(Locale.ROOT);
+                case INT, SHORT, LONG -> Long.toString(Long.parseLong(text));
+                case DOUBLE -> BigDecimal.valueOf(Double.parseDouble(text)).toPlainString();
+                case LIST -> String.join(",", elements(text));
+                case STRING -> text;
+                case UNKNOWN, PASSWORD -> value;
+            };
+        } catch (NumberFormatException _) {
+            return value;
+        }
+    }
+
+    /// Splits a comma-separated list.
+    static List<String> elements(String list) {
+        return list.isBlank()
+                ? List.of()
+                : Stream.of(list.split(",")).map(String::strip).distinct().toList();
     }
 
     /// Whether a topic's key has several values, which may be added and taken away.

@@ -33,15 +33,22 @@ public final class CreatePartitionsHandler implements Handler<CreatePartitionsRe
     @Override
     public void handle(CreatePartitionsRequestData request, Call call) {
         new Parts<CreatePartitionsTopic, CreatePartitionsTopicResult>(
-                        topic -> grow(topic, request, call), CreatePartitionsHandler::refused)
+                        topic -> grow(topic, request, call),
+                        (topic, why) -> refused(topic, why.asLookup()))
                 .answer(
                         call,
-                        request.topics(),
+                        request.topics().stream()
+                                .map(topic -> request.topics().find(topic.name()))
+                                .distinct()
+                                .toList(),
                         results -> new CreatePartitionsResponseData().setResults(results));
     }
 
     private CompletionStage<CreatePartitionsTopicResult> grow(
             CreatePartitionsTopic topic, CreatePartitionsRequestData request, Call call) {
+        if (request.topics().findAll(topic.name()).size() > 1) {
+            return refusal(topic, Refused.invalid("the request names this topic more than once"));
+        }
         if (topic.assignments() != null) {
             return refusal(
                     topic,
@@ -49,7 +56,7 @@ public final class CreatePartitionsHandler implements Handler<CreatePartitionsRe
                             "Weir places replicas itself: give the number of partitions without an"
                                     + " assignment"));
         }
-        if (topic.count() < 1) {
+        if (topic.count() < 1 && node.image().topics().topic(topic.name()).isPresent()) {
             return refusal(
                     topic,
                     new Refused(

@@ -14,6 +14,7 @@ import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
     /// How requests ask for the cluster's own number.
     private static final int AS_CONFIGURED = -1;
 
+    private static final String METADATA_TOPIC = "__cluster_metadata";
+
     private final AdminRoom room;
 
     public CreateTopicsHandler(AdminRoom room) {
@@ -40,7 +43,10 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
                         topic -> create(topic, request, call), CreateTopicsHandler::refused)
                 .answer(
                         call,
-                        request.topics(),
+                        request.topics().stream()
+                                .map(topic -> request.topics().find(topic.name()))
+                                .distinct()
+                                .toList(),
                         results -> {
                             var answer = new CreateTopicsResponseData();
                             answer.topics().addAll(results);
@@ -53,6 +59,10 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
         if (request.topics().findAll(topic.name()).size() > 1) {
             return refusal(topic, "the request names this topic more than once");
         }
+        if (topic.name().equals(METADATA_TOPIC)) {
+            return refusal(
+                    topic, "the name " + METADATA_TOPIC + " is reserved for the metadata log");
+        }
         if (!topic.assignments().isEmpty()) {
             return refusal(
                     topic,
@@ -62,9 +72,13 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
         var configs = new TreeMap<String, String>();
         for (var config : topic.configs()) {
             if (config.value() == null) {
-                return refusal(topic, config.name() + " has no value");
+                return CompletableFuture.completedStage(
+                        refused(
+                                topic,
+                                new Refused(
+                                        Errors.INVALID_CONFIG, config.name() + " has no value")));
             }
-            configs.put(config.name(), config.value());
+            configs.put(config.name(), ConfigType.canonical(config.name(), config.value()));
         }
         var wanted =
                 new NewTopic(
@@ -95,13 +109,13 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
     }
 
     private List<CreatableTopicConfigs> configs(Map<String, String> own, int replicas) {
-        return room.configs().ofNewTopic(own, replicas).stream()
+        return DescribeConfigsHandler.ofTopic(room.configs().ofNewTopic(own, replicas)).stream()
                 .map(
                         config ->
                                 new CreatableTopicConfigs()
                                         .setName(config.name())
                                         .setValue(config.value())
-                                        .setConfigSource(ConfigSources.of(config.source())))
+                                        .setConfigSource(config.configSource()))
                 .toList();
     }
 

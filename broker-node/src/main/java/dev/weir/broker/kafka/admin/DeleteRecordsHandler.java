@@ -19,7 +19,9 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTo
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /// Deletes the oldest records of partitions.
@@ -38,19 +40,17 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
     public void handle(DeleteRecordsRequestData request, Call call) {
         var response = new DeleteRecordsResponseData();
         var parts = new ArrayList<Part>();
-        for (var topic : request.topics()) {
-            var told = new DeleteRecordsTopicResult().setName(topic.name());
+        for (var topic : offsets(request).entrySet()) {
+            var told = new DeleteRecordsTopicResult().setName(topic.getKey());
             response.topics().add(told);
-            for (var partition : topic.partitions()) {
+            for (var partition : topic.getValue().entrySet()) {
                 var place =
                         new DeleteRecordsPartitionResult()
-                                .setPartitionIndex(partition.partitionIndex())
+                                .setPartitionIndex(partition.getKey())
                                 .setLowWatermark(-1);
                 told.partitions().add(place);
-                var key =
-                        new PartitionKey(
-                                new TopicKey.ByName(topic.name()), partition.partitionIndex());
-                parts.add(new Part(new Wanted(key, new ReadStart.At(partition.offset())), place));
+                var key = new PartitionKey(new TopicKey.ByName(topic.getKey()), partition.getKey());
+                parts.add(new Part(new Wanted(key, new ReadStart.At(partition.getValue())), place));
             }
         }
         var caller = Parts.caller(call, request.timeoutMs());
@@ -70,6 +70,18 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
                                         .answer(call, parts, _ -> response);
                             }
                         });
+    }
+
+    /// Returns the offsets by topic and partition. The last entry for a partition counts.
+    private static Map<String, Map<Integer, Long>> offsets(DeleteRecordsRequestData request) {
+        var offsets = new LinkedHashMap<String, Map<Integer, Long>>();
+        for (var topic : request.topics()) {
+            for (var partition : topic.partitions()) {
+                offsets.computeIfAbsent(topic.name(), _ -> new LinkedHashMap<>())
+                        .put(partition.partitionIndex(), partition.offset());
+            }
+        }
+        return offsets;
     }
 
     /// @throws ApiException if one of them cannot be asked for
@@ -93,12 +105,18 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
     }
 
     private static boolean refused(Part part, Refused why) {
+        if (why.error() == Errors.INVALID_REQUEST && part.place().partitionIndex() < 0) {
+            part.place().setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+            return true;
+        }
         // The service rejects an offset below -1 as malformed; for Kafka it is out of range.
         boolean isOutOfRange =
                 why.error() == Errors.INVALID_REQUEST
                         && part.wanted().before() instanceof ReadStart.At(long offset)
                         && offset < -1;
-        part.place().setErrorCode(isOutOfRange ? Errors.OFFSET_OUT_OF_RANGE.code() : why.code());
+        part.place()
+                .setErrorCode(
+                        isOutOfRange ? Errors.OFFSET_OUT_OF_RANGE.code() : why.asLookup().code());
         return true;
     }
 }

@@ -5,14 +5,19 @@ import dev.weir.broker.admin.TopicAdmin;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
+import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.TopicKey;
 
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /// Deletes topics, by name or by id.
 public final class DeleteTopicsHandler implements Handler<DeleteTopicsRequestData> {
@@ -28,27 +33,44 @@ public final class DeleteTopicsHandler implements Handler<DeleteTopicsRequestDat
 
     @Override
     public void handle(DeleteTopicsRequestData request, Call call) {
+        var occurrences = new LinkedHashMap<DeleteTopicState, Integer>();
+        asked(request, call.version()).forEach(topic -> occurrences.merge(topic, 1, Integer::sum));
         new Parts<DeleteTopicState, DeletableTopicResult>(
                         topic ->
-                                topics.delete(key(topic), Parts.caller(call, request.timeoutMs()))
-                                        .thenApply(
-                                                gone ->
-                                                        new DeletableTopicResult()
-                                                                .setName(gone.result().name())
-                                                                .setTopicId(
-                                                                        Ids.kafka(
-                                                                                gone.result()
-                                                                                        .topicId()))
-                                                                .setErrorMessage(null)),
-                        DeleteTopicsHandler::refused)
+                                delete(
+                                        topic,
+                                        occurrences.getOrDefault(topic, 0),
+                                        Parts.caller(call, request.timeoutMs())),
+                        (topic, why) -> refused(topic, why.asLookup()))
                 .answer(
                         call,
-                        asked(request, call.version()),
+                        occurrences.keySet(),
                         results -> {
                             var answer = new DeleteTopicsResponseData();
                             answer.responses().addAll(results);
                             return answer;
                         });
+    }
+
+    private CompletionStage<DeletableTopicResult> delete(
+            DeleteTopicState topic, int occurrences, Caller caller) {
+        if ((topic.name() == null) == Uuid.ZERO_UUID.equals(topic.topicId())) {
+            return CompletableFuture.completedStage(
+                    refused(
+                            topic,
+                            Refused.invalid("specify either the name or the id of a topic")));
+        }
+        if (occurrences > 1) {
+            return CompletableFuture.completedStage(
+                    refused(topic, Refused.invalid("the request names this topic more than once")));
+        }
+        return topics.delete(key(topic), caller)
+                .thenApply(
+                        gone ->
+                                new DeletableTopicResult()
+                                        .setName(gone.result().name())
+                                        .setTopicId(Ids.kafka(gone.result().topicId()))
+                                        .setErrorMessage(null));
     }
 
     private static List<DeleteTopicState> asked(DeleteTopicsRequestData request, int version) {

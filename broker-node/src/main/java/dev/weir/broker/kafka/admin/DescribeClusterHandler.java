@@ -19,6 +19,8 @@ public final class DescribeClusterHandler implements Handler<DescribeClusterRequ
     /// The kind of address that clients use; the other one is controllers'.
     private static final byte OF_BROKERS = 1;
 
+    private static final byte OF_CONTROLLERS = 2;
+
     private final NodeView node;
     private final Access access;
 
@@ -29,19 +31,24 @@ public final class DescribeClusterHandler implements Handler<DescribeClusterRequ
 
     @Override
     public void handle(DescribeClusterRequestData request, Call call) {
+        if (request.endpointType() != OF_BROKERS) {
+            var error =
+                    request.endpointType() == OF_CONTROLLERS
+                            ? Errors.MISMATCHED_ENDPOINT_TYPE
+                            : Errors.UNSUPPORTED_ENDPOINT_TYPE;
+            call.answer(
+                    new DescribeClusterResponseData()
+                            .setErrorCode(error.code())
+                            .setErrorMessage(
+                                    "this is a broker's address; there is none of controllers"));
+            return;
+        }
         var answer =
                 new DescribeClusterResponseData()
                         .setErrorMessage(null)
                         .setClusterId(node.clusterId())
                         .setControllerId(node.shown(node.nodeId()))
                         .setEndpointType(OF_BROKERS);
-        if (request.endpointType() != OF_BROKERS) {
-            call.answer(
-                    answer.setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
-                            .setErrorMessage(
-                                    "this is a broker's address; there is none of controllers"));
-            return;
-        }
         if (request.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(Permissions.ofCluster(access, call.caller()));
         }

@@ -94,7 +94,8 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
         return entries;
     }
 
-    private static List<DescribeConfigsResourceResult> ofTopic(List<ConfigValue> values) {
+    /// Returns all entries of a topic, including the keys that Weir only stores.
+    static List<DescribeConfigsResourceResult> ofTopic(List<ConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var names = byName(values);
         for (var value : values) {

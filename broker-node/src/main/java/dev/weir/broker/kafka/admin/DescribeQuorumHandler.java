@@ -40,6 +40,10 @@ public final class DescribeQuorumHandler implements Handler<DescribeQuorumReques
 
     @Override
     public void handle(DescribeQuorumRequestData request, Call call) {
+        if (!isForMetadataLog(request)) {
+            call.answer(unknownPartitions(request));
+            return;
+        }
         new Parts<DescribeQuorumRequestData, DescribeQuorumResponseData>(
                         _ ->
                                 quorum.describe(call.caller())
@@ -47,6 +51,35 @@ public final class DescribeQuorumHandler implements Handler<DescribeQuorumReques
                                                 described -> response(described, call.version())),
                         (_, why) -> error(why))
                 .answer(call, List.of(request), List::getFirst);
+    }
+
+    private static boolean isForMetadataLog(DescribeQuorumRequestData request) {
+        if (request.topics().size() != 1) {
+            return false;
+        }
+        var topic = request.topics().getFirst();
+        return topic.topicName().equals(LOG)
+                && topic.partitions().size() == 1
+                && topic.partitions().getFirst().partitionIndex() == 0;
+    }
+
+    private static DescribeQuorumResponseData unknownPartitions(DescribeQuorumRequestData request) {
+        var response = new DescribeQuorumResponseData();
+        var error = Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        for (var topic : request.topics()) {
+            var result = new TopicData().setTopicName(topic.topicName());
+            for (var partition : topic.partitions()) {
+                result.partitions()
+                        .add(
+                                new PartitionData()
+                                        .setPartitionIndex(partition.partitionIndex())
+                                        .setErrorCode(error.code())
+                                        .setErrorMessage(
+                                                "only partition 0 of " + LOG + " has a quorum"));
+            }
+            response.topics().add(result);
+        }
+        return response;
     }
 
     private static DescribeQuorumResponseData error(Refused why) {
@@ -61,7 +94,7 @@ public final class DescribeQuorumHandler implements Handler<DescribeQuorumReques
                     new Refused(
                             Errors.REQUEST_TIMED_OUT,
                             "cannot describe the metadata quorum: no leader responded; retry, or"
-                                + " run 'weir cluster quorum' for this node's view"));
+                                    + " run 'weir cluster quorum' for this node's view"));
         }
         var leader = quorum.leader().get();
         var response = new DescribeQuorumResponseData().setErrorMessage(null);

@@ -21,6 +21,7 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Cursor;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 import java.util.SortedSet;
@@ -47,14 +48,28 @@ public final class DescribeTopicPartitionsHandler
         var answer = new DescribeTopicPartitionsResponseData();
         int left = Math.clamp(request.responsePartitionLimit(), 1, PARTITIONS_MAX);
         var cursor = request.cursor();
-        for (var name : names(request, image, call)) {
+        var names = names(request, image, call);
+        if (cursor != null
+                && (cursor.partitionIndex() < 0
+                        || (!request.topics().isEmpty() && !names.contains(cursor.topicName())))) {
+            for (var topic : request.topics()) {
+                answer.topics()
+                        .add(
+                                new DescribeTopicPartitionsResponseTopic()
+                                        .setName(topic.name())
+                                        .setErrorCode(Errors.INVALID_REQUEST.code()));
+            }
+            call.answer(answer);
+            return;
+        }
+        for (var name : names) {
             int from = 0;
             if (cursor != null) {
                 int order = name.compareTo(cursor.topicName());
                 if (order < 0) {
                     continue;
                 }
-                from = order == 0 ? Math.max(0, cursor.partitionIndex()) : 0;
+                from = order == 0 ? Math.min(cursor.partitionIndex(), count(image, name)) : 0;
             }
             if (left == 0) {
                 answer.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
@@ -95,13 +110,14 @@ public final class DescribeTopicPartitionsHandler
         var answer =
                 new DescribeTopicPartitionsResponseTopic()
                         .setName(name)
-                        .setIsInternal(TopicName.isInternal(name));
+                        .setIsInternal(TopicName.isInternal(name))
+                        .setTopicAuthorizedOperations(
+                                Permissions.ofTopic(access, call.caller(), name));
         try {
             var topic =
                     access.topic(
                             image, new TopicKey.ByName(name), call.caller(), Operation.DESCRIBE);
-            answer.setTopicId(Ids.kafka(topic.topicId()))
-                    .setTopicAuthorizedOperations(Permissions.ofTopic(access, call.caller(), name));
+            answer.setTopicId(Ids.kafka(topic.topicId()));
             int end = Math.min(topic.partitions().size(), from + most);
             for (int number = from; number < end; number++) {
                 answer.partitions().add(partition(number, topic.partitions().get(number)));

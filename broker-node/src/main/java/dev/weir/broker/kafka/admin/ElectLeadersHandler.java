@@ -2,9 +2,13 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.ClusterAdmin;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.NodeView;
+import dev.weir.broker.security.Access;
+import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
@@ -19,9 +23,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedSet;
-import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Has leaders elected anew.
@@ -29,8 +33,10 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
 
     private final ClusterAdmin cluster;
     private final NodeView node;
+    private final Access access;
 
-    public ElectLeadersHandler(ClusterAdmin cluster, NodeView node) {
+    public ElectLeadersHandler(ClusterAdmin cluster, NodeView node, Access access) {
+        this.access = access;
         this.cluster = cluster;
         this.node = node;
     }
@@ -49,56 +55,74 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
 
     private CompletionStage<ElectLeadersResponseData> elect(
             ElectLeadersRequestData request, Call call) {
+        if (request.electionType() != 0 && request.electionType() != 1) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "election type",
+                            "must be 0 (preferred) or 1 (unclean), not " + request.electionType()));
+        }
         var kind = request.electionType() == 0 ? ElectionKind.PREFERRED : ElectionKind.UNCLEAN;
-        var wanted = new ArrayList<PartitionKey>();
-        if (request.topicPartitions() != null) {
-            for (var topic : request.topicPartitions()) {
-                topic.partitions()
-                        .forEach(
-                                number ->
-                                        wanted.add(
-                                                new PartitionKey(
-                                                        new TopicKey.ByName(topic.topic()),
-                                                        number)));
-            }
+        var wanted = existingPartitions(request);
+        if (request.topicPartitions() != null && wanted.isEmpty()) {
+            // Only a null list selects all partitions, as an empty one does for the service.
+            access.requireCluster(call.caller(), Operation.ALTER);
+            return CompletableFuture.completedStage(answer(request, kind, new TreeSet<>()));
         }
         return cluster.electLeaders(wanted, kind, Parts.caller(call, request.timeoutMs()))
                 .thenApply(done -> answer(request, kind, done.result().changed()));
     }
 
-    private ElectLeadersResponseData answer(
-            ElectLeadersRequestData request, ElectionKind kind, SortedSet<TopicPartition> changed) {
-        var results = new TreeMap<String, List<PartitionResult>>();
+    /// An unknown partition gets its own error and does not prevent the other elections.
+    private List<PartitionKey> existingPartitions(ElectLeadersRequestData request) {
+        var partitions = new ArrayList<PartitionKey>();
         if (request.topicPartitions() == null) {
-            for (var one : changed) {
-                node.image()
-                        .topics()
-                        .topic(one.topicId())
-                        .ifPresent(
-                                topic -> add(results, topic.name(), one.partition(), Errors.NONE));
-            }
-        } else {
-            for (var asked : request.topicPartitions()) {
-                for (int number : asked.partitions()) {
-                    var error =
-                            node.image()
-                                    .topics()
-                                    .topic(asked.topic())
-                                    .map(topic -> outcome(topic, number, kind, changed))
-                                    .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-                    add(results, asked.topic(), number, error);
+            return partitions;
+        }
+        for (var topic : request.topicPartitions()) {
+            int count =
+                    node.image()
+                            .topics()
+                            .topic(topic.topic())
+                            .map(found -> found.partitions().size())
+                            .orElse(0);
+            for (int number : topic.partitions()) {
+                if (number >= 0 && number < count) {
+                    partitions.add(new PartitionKey(new TopicKey.ByName(topic.topic()), number));
                 }
             }
         }
-        return new ElectLeadersResponseData()
-                .setReplicaElectionResults(
-                        results.entrySet().stream()
-                                .map(
-                                        topic ->
-                                                new ReplicaElectionResult()
-                                                        .setTopic(topic.getKey())
-                                                        .setPartitionResult(topic.getValue()))
-                                .toList());
+        return partitions;
+    }
+
+    private ElectLeadersResponseData answer(
+            ElectLeadersRequestData request, ElectionKind kind, SortedSet<TopicPartition> changed) {
+        var response = new ElectLeadersResponseData();
+        var topics = node.image().topics();
+        if (request.topicPartitions() == null) {
+            // Every topic is listed, with only the partitions whose leader changed.
+            for (var topic : topics.all()) {
+                var result = new ReplicaElectionResult().setTopic(topic.name());
+                for (int number = 0; number < topic.partitions().size(); number++) {
+                    if (changed.contains(new TopicPartition(topic.topicId(), number))) {
+                        result.partitionResult().add(result(number, Errors.NONE));
+                    }
+                }
+                response.replicaElectionResults().add(result);
+            }
+            return response;
+        }
+        for (var asked : request.topicPartitions()) {
+            var result = new ReplicaElectionResult().setTopic(asked.topic());
+            for (int number : asked.partitions()) {
+                var error =
+                        topics.topic(asked.topic())
+                                .map(topic -> outcome(topic, number, kind, changed))
+                                .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                result.partitionResult().add(result(number, error));
+            }
+            response.replicaElectionResults().add(result);
+        }
+        return response;
     }
 
     private static Errors outcome(
@@ -121,14 +145,11 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
                 : Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE;
     }
 
-    private static void add(
-            Map<String, List<PartitionResult>> results, String topic, int partition, Errors error) {
-        results.computeIfAbsent(topic, _ -> new ArrayList<>())
-                .add(
-                        new PartitionResult()
-                                .setPartitionId(partition)
-                                .setErrorCode(error.code())
-                                .setErrorMessage(error == Errors.NONE ? null : error.message()));
+    private static PartitionResult result(int partition, Errors error) {
+        return new PartitionResult()
+                .setPartitionId(partition)
+                .setErrorCode(error.code())
+                .setErrorMessage(error == Errors.NONE ? null : error.message());
     }
 
     private static List<ReplicaElectionResult> refused(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.admin.ConfigChanges.Change;
@@ -10,8 +12,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 
 /// Changes some keys of a configuration, all of them or none.
 final class IncrementalAlterConfigsHandler implements Handler<IncrementalAlterConfigsRequestData> {
@@ -25,23 +29,35 @@ final class IncrementalAlterConfigsHandler implements Handler<IncrementalAlterCo
     @Override
     public void handle(IncrementalAlterConfigsRequestData request, Call call) {
         new Parts<AlterConfigsResource, AlterConfigsResourceResponse>(
-                        resource ->
-                                changes.alter(
-                                                new ConfigTarget(
-                                                        resource.resourceType(),
-                                                        resource.resourceName()),
-                                                changes(resource),
-                                                request.validateOnly(),
-                                                call.caller())
-                                        .thenApply(_ -> response(resource)),
+                        resource -> alter(resource, request, call),
                         (resource, why) ->
                                 response(resource)
-                                        .setErrorCode(why.code())
+                                        .setErrorCode(code(resource, why))
                                         .setErrorMessage(why.message()))
                 .answer(
                         call,
                         request.resources(),
                         results -> new IncrementalAlterConfigsResponseData().setResponses(results));
+    }
+
+    private CompletionStage<AlterConfigsResourceResponse> alter(
+            AlterConfigsResource resource, IncrementalAlterConfigsRequestData request, Call call) {
+        if (request.resources().findAll(resource.resourceType(), resource.resourceName()).size()
+                > 1) {
+            throw new ApiException(
+                    ApiError.badField("resources", "must not contain a resource more than once"));
+        }
+        var target = new ConfigTarget(resource.resourceType(), resource.resourceName());
+        return changes.alter(target, changes(resource), request.validateOnly(), call.caller())
+                .thenApply(_ -> response(resource));
+    }
+
+    /// Kafka reports an invalid value for a broker as an invalid request.
+    private static short code(AlterConfigsResource resource, Refused why) {
+        return resource.resourceType() == ConfigTarget.BROKER
+                        && why.error() == Errors.INVALID_CONFIG
+                ? Errors.INVALID_REQUEST.code()
+                : why.code();
     }
 
     private static List<Change> changes(AlterConfigsResource resource) {

@@ -51,4 +51,12 @@ record Refused(Errors error, String message) {
     short code() {
         return error.code();
     }
+
+    /// Returns this error for a request that only looks topics up, for which an invalid name is
+    /// simply unknown.
+    Refused asLookup() {
+        return error == Errors.INVALID_TOPIC_EXCEPTION
+                ? new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION, message)
+                : this;
+    }
 }

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.KafkaErrors;
@@ -70,8 +71,12 @@ public final class DescribeProducersHandler implements Handler<DescribeProducers
                                 return null;
                             });
         } catch (ApiException e) {
-            place.setErrorCode(KafkaErrors.of(e.error().reason()).code())
-                    .setErrorMessage(e.error().message());
+            // Unlike other requests for partitions, this one does report an invalid topic name.
+            var error =
+                    e.error().reason() == ErrorReason.INVALID_TOPIC_NAME
+                            ? Errors.INVALID_TOPIC_EXCEPTION
+                            : KafkaErrors.ofLookup(e.error());
+            place.setErrorCode(error.code()).setErrorMessage(e.error().message());
             return CompletableFuture.completedFuture(null);
         }
     }
@@ -80,6 +85,7 @@ public final class DescribeProducersHandler implements Handler<DescribeProducers
         return new ProducerState()
                 .setProducerId(producer.producerId())
                 .setProducerEpoch(producer.epoch())
+                .setCoordinatorEpoch(-1)
                 .setLastSequence(producer.lastSequence())
                 .setLastTimestamp(producer.lastTimestampMs());
     }

@@ -10,6 +10,7 @@ import dev.weir.turns.SerialTurns;
 import dev.weir.turns.StreamTimers;
 
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
@@ -39,6 +40,7 @@ final class FetchSession {
     record Context(FetchSources sources, StreamTimers timers, RequestMeters meters) {}
 
     private final Context context;
+    private final Runnable onEmpty;
     private final SerialTurns turns = new SerialTurns(Runnable::run);
     private final Map<Name, Reading> partitions = new LinkedHashMap<>();
 
@@ -51,7 +53,9 @@ final class FetchSession {
     private @Nullable FetchPoll poll;
 
     /// @param isKept whether it outlives its first fetch
-    FetchSession(Context context, boolean isKept) {
+    /// @param onEmpty run when a fetch leaves the session without partitions
+    FetchSession(Context context, boolean isKept, Runnable onEmpty) {
+        this.onEmpty = onEmpty;
         this.context = context;
         this.isKept = isKept;
     }
@@ -67,6 +71,11 @@ final class FetchSession {
                     poll = next;
                     change(next.request());
                     partitionCount = partitions.size();
+                    if (partitions.isEmpty()) {
+                        // As in Kafka, a session ends when its last partition is removed.
+                        next.response().setSessionId(0);
+                        onEmpty.run();
+                    }
                     if (next.isFull()) {
                         partitions.values().forEach(next::touch);
                     }
@@ -247,12 +256,14 @@ final class FetchSession {
     }
 
     private void refuse(FetchPoll now, Reading reading, FetchOutcome outcome) {
-        if (outcome instanceof FetchOutcome.OffsetOutOfRange out) {
-            reading.bounds(out.highWatermark(), out.logStartOffset());
-        } else if (outcome instanceof FetchOutcome.Overloaded) {
+        if (outcome instanceof FetchOutcome.Overloaded) {
             now.response().setThrottleTimeMs(BUSY_MS);
         }
-        reading.place().setErrorCode(FetchErrors.of(outcome, now.call().version()).code());
+        var error = FetchErrors.of(outcome, now.call().version());
+        if (error != Errors.NONE) {
+            reading.bounds(-1, -1);
+            reading.place().setErrorCode(error.code()).setAbortedTransactions(null);
+        }
         now.tell();
     }
 

@@ -74,7 +74,7 @@ final class FetchSessions {
 
     /// A session for one fetch.
     FetchSession once() {
-        return new FetchSession(context, false);
+        return new FetchSession(context, false, () -> {});
     }
 
     /// A new session that is kept.
@@ -90,7 +90,9 @@ final class FetchSessions {
         do {
             id = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         } while (slots.containsKey(id));
-        var slot = new Slot(id, new FetchSession(context, true), isById, clock.getAsLong());
+        int sessionId = id;
+        var session = new FetchSession(context, true, () -> close(sessionId));
+        var slot = new Slot(id, session, isById, clock.getAsLong());
         slots.put(id, slot);
         setPartitions(slot, partitionCount);
         return slot;

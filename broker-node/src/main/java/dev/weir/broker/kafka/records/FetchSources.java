@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.List;
 import java.util.OptionalInt;
 
 /// Finds who is to be read.
@@ -47,7 +48,10 @@ record FetchSources(PartitionRouter router, Leaders leaders) {
             var refusal = LeaderEpochs.check(replica, reading.leaderEpoch(), !rack.isEmpty());
             if (refusal != Errors.NONE) {
                 place.setErrorCode(refusal.code());
-                hint(topic, place, poll.response(), call);
+                place.setAbortedTransactions(null);
+                if (refusal != Errors.UNKNOWN_LEADER_EPOCH) {
+                    hint(topic, place, poll.response(), call);
+                }
                 return false;
             }
             if (redirect(reading, replica, poll)) {
@@ -56,7 +60,11 @@ record FetchSources(PartitionRouter router, Leaders leaders) {
             reading.from(replica, !rack.isEmpty());
             return true;
         } catch (ApiException e) {
-            place.setErrorCode(FetchErrors.known(KafkaErrors.of(e.error().reason())).code());
+            place.setErrorCode(FetchErrors.known(KafkaErrors.ofLookup(e.error())).code());
+            if (place.errorCode() != Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+                // Kafka sends an empty list for a partition that it does not know.
+                place.setAbortedTransactions(List.of());
+            }
             return false;
         }
     }

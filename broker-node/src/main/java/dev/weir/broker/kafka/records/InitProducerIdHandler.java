@@ -21,6 +21,11 @@ public final class InitProducerIdHandler implements Handler<InitProducerIdReques
 
     @Override
     public void handle(InitProducerIdRequestData request, Call call) {
+        if ("".equals(request.transactionalId())
+                || (request.producerId() == -1) != (request.producerEpoch() == -1)) {
+            call.answer(refused(Errors.INVALID_REQUEST));
+            return;
+        }
         if (request.transactionalId() != null) {
             // No error of this request says that there are no transactions; this one ends the
             // producer at once.

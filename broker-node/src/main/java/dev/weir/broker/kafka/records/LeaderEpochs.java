@@ -9,17 +9,19 @@ import org.apache.kafka.common.protocol.Errors;
 /// whether it is they that are behind, or the node.
 final class LeaderEpochs {
 
+    private static final int NO_EPOCH = -1;
+
     private LeaderEpochs() {}
 
-    /// @param epoch that the client knows; negative: it did not say
+    /// @param epoch that the client knows; -1: it did not say
     /// @param isFollowerWanted whether a replica that follows may answer
     /// @return `NONE` if this replica may answer
     static Errors check(Partition replica, int epoch, boolean isFollowerWanted) {
         var status = replica.status();
-        if (epoch >= 0 && epoch < status.leaderEpoch()) {
+        if (epoch != NO_EPOCH && epoch < status.leaderEpoch()) {
             return Errors.FENCED_LEADER_EPOCH;
         }
-        if (epoch > status.leaderEpoch()) {
+        if (epoch != NO_EPOCH && epoch > status.leaderEpoch()) {
             return Errors.UNKNOWN_LEADER_EPOCH;
         }
         return status.leading() || isFollowerWanted ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;

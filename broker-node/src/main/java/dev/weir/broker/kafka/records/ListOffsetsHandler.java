@@ -12,7 +12,12 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartiti
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
 
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Where partitions begin and end, and where they were at a time.
@@ -26,6 +31,11 @@ public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData>
     /// The first version that is told of epochs.
     private static final int EPOCH_VERSION = 4;
 
+    /// The first version for the largest timestamp (KIP-734) and for the bounds of the storage
+    /// tiers (KIP-405, KIP-1005, KIP-1023).
+    private static final Map<Long, Integer> FIRST_VERSIONS =
+            Map.of(-3L, 7, -4L, 8, -5L, 9, -6L, 11);
+
     private final PartitionRouter router;
 
     public ListOffsetsHandler(PartitionRouter router) {
@@ -36,14 +46,47 @@ public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData>
     public void handle(ListOffsetsRequestData request, Call call) {
         var response = new ListOffsetsResponseData();
         var questions = new OffsetQuestions(router, call, response);
-        for (var topic : request.topics()) {
-            var told = new ListOffsetsTopicResponse().setName(topic.name());
-            response.topics().add(told);
-            for (var partition : topic.partitions()) {
-                told.partitions().add(ask(topic.name(), partition, questions, call.version()));
+        for (var topic : byTopic(request).entrySet()) {
+            var result = new ListOffsetsTopicResponse().setName(topic.getKey());
+            response.topics().add(result);
+            for (var entries : topic.getValue().values()) {
+                var partition = entries.getFirst();
+                var error =
+                        entries.size() > 1
+                                ? Errors.INVALID_REQUEST
+                                : checkVersion(partition.timestamp(), call.version());
+                result.partitions()
+                        .add(
+                                error == Errors.NONE
+                                        ? ask(topic.getKey(), partition, questions, call.version())
+                                        : new ListOffsetsPartitionResponse()
+                                                .setPartitionIndex(partition.partitionIndex())
+                                                .setErrorCode(error.code()));
             }
         }
         questions.end();
+    }
+
+    /// Groups the entries by topic and partition, because a partition may be named only once.
+    private static Map<String, Map<Integer, List<ListOffsetsPartition>>> byTopic(
+            ListOffsetsRequestData request) {
+        var topics = new LinkedHashMap<String, Map<Integer, List<ListOffsetsPartition>>>();
+        for (var topic : request.topics()) {
+            for (var partition : topic.partitions()) {
+                topics.computeIfAbsent(topic.name(), _ -> new LinkedHashMap<>())
+                        .computeIfAbsent(partition.partitionIndex(), _ -> new ArrayList<>(1))
+                        .add(partition);
+            }
+        }
+        return topics;
+    }
+
+    /// A negative timestamp selects a special offset, and each was introduced with a version.
+    private static Errors checkVersion(long timestamp, short version) {
+        boolean isSupported =
+                timestamp >= EARLIEST
+                        || version >= FIRST_VERSIONS.getOrDefault(timestamp, Integer.MAX_VALUE);
+        return isSupported ? Errors.NONE : Errors.UNSUPPORTED_VERSION;
     }
 
     /// @return filled once there is an answer

@@ -48,12 +48,36 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
 
     @Override
     public void handle(MetadataRequestData request, Call call) {
+        if (call.version() < NO_NAME_VERSION
+                && request.topics() != null
+                && request.topics().stream()
+                        .anyMatch(
+                                topic ->
+                                        topic.name() == null
+                                                || !Uuid.ZERO_UUID.equals(topic.topicId()))) {
+            call.answer(rejectIds(request));
+            return;
+        }
         if (request.allowAutoTopicCreation() && request.topics() != null) {
             var names = request.topics().stream().map(MetadataRequestTopic::name).toList();
             missing.make(names, node.image(), call, () -> whenLed(request, call));
         } else {
             whenLed(request, call);
         }
+    }
+
+    /// Versions 10 and 11 have a field for topic ids, but Kafka accepts ids only from version 12.
+    private static MetadataResponseData rejectIds(MetadataRequestData request) {
+        var response = new MetadataResponseData();
+        for (var topic : request.topics()) {
+            response.topics()
+                    .add(
+                            new MetadataResponseTopic()
+                                    .setName(topic.name() == null ? "" : topic.name())
+                                    .setTopicId(topic.topicId())
+                                    .setErrorCode(Errors.INVALID_REQUEST.code()));
+        }
+        return response;
     }
 
     private void whenLed(MetadataRequestData request, Call call) {
@@ -123,10 +147,10 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
         } catch (ApiException e) {
             // A request by id carries the default name "". Echoing it would make the Java client
             // take "" for the name of the topic.
-            var unknownName = call.version() < NO_NAME_VERSION ? "" : null;
+
             return new MetadataResponseTopic()
                     .setErrorCode(KafkaErrors.of(e.error().reason()).code())
-                    .setName(isById || name == null ? unknownName : name)
+                    .setName(isById || name == null ? null : name)
                     .setTopicId(asked.topicId());
         }
     }

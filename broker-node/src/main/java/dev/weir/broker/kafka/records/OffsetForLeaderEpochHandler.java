@@ -16,6 +16,8 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetFo
 /// read what is not in the log any more.
 public final class OffsetForLeaderEpochHandler implements Handler<OffsetForLeaderEpochRequestData> {
 
+    private static final int NO_EPOCH = -1;
+
     private final PartitionRouter router;
 
     public OffsetForLeaderEpochHandler(PartitionRouter router) {
@@ -39,9 +41,11 @@ public final class OffsetForLeaderEpochHandler implements Handler<OffsetForLeade
                         new OffsetQuestion.EndOfEpoch(partition.leaderEpoch()),
                         (error, outcome) -> {
                             place.setErrorCode(error.code());
-                            if (outcome instanceof ListOffsetsOutcome.Found found) {
+                            if (outcome instanceof ListOffsetsOutcome.Found found
+                                    && partition.leaderEpoch() != NO_EPOCH) {
                                 place.setLeaderEpoch(found.leaderEpoch())
-                                        .setEndOffset(found.offset());
+                                        .setEndOffset(
+                                                Math.max(found.offset(), found.logStartOffset()));
                             }
                         });
             }

@@ -46,7 +46,7 @@ final class OffsetQuestions {
 
     /// Asks the replica here.
     ///
-    /// @param epoch leader epoch that the client knows; negative: it did not say
+    /// @param epoch leader epoch that the client knows; -1: it did not say
     void ask(String name, int number, int epoch, OffsetQuestion question, Place place) {
         left.incrementAndGet();
         try {
@@ -67,7 +67,7 @@ final class OffsetQuestions {
                         end();
                     });
         } catch (ApiException e) {
-            refuse(place, KafkaErrors.of(e.error().reason()));
+            refuse(place, KafkaErrors.ofLookup(e.error()));
         }
     }
 

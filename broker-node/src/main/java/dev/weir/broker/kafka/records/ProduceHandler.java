@@ -17,7 +17,6 @@ import dev.weir.broker.produce.Sender;
 import dev.weir.broker.produce.Senders;
 import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Receipt;
@@ -47,8 +46,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Stores batches, one a partition, as they are.
 public final class ProduceHandler implements Handler<ProduceRequestData> {
 
-    /// The first versions that may carry zstd, and name the leader in a refusal.
-    private static final int ZSTD_VERSION = 7;
+    /// The first version that names the leader in an error response.
 
     private static final int LEADER_HINT_VERSION = 10;
 
@@ -74,6 +72,9 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         boolean isHeavy = false;
         long sizeBytes = 0;
         for (var topic : request.topicData()) {
+            if (topic.partitionData().isEmpty()) {
+                continue;
+            }
             var told = new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
             answer.response.responses().add(told);
             for (var partition : topic.partitionData()) {
@@ -124,14 +125,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         if (request.transactionalId() != null) {
             return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         }
-        if (batch.bytes.remaining() < RecordBatchFormat.HEADER_BYTES) {
-            return Errors.INVALID_RECORD;
-        }
-        if (batch.bytes.get(RecordBatchFormat.MAGIC_AT) != RecordBatchFormat.MAGIC) {
-            return Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
-        }
-        boolean isZstd = batch.compression() == Compression.ZSTD.id();
-        return isZstd && version < ZSTD_VERSION ? Errors.UNSUPPORTED_COMPRESSION_TYPE : Errors.NONE;
+        return BatchFraming.check(batch.bytes, version);
     }
 
     private static TopicKey key(TopicProduceData topic) {
@@ -240,6 +234,10 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         void append(Sender sender, Sender.Terms terms) {
             var found = sender.topic(key);
             topic = found;
+            if (!BatchFraming.startsAtZero(bytes)) {
+                end(Errors.INVALID_RECORD);
+                return;
+            }
             sender.append(found, place.index(), bytes, terms, this);
         }
 
@@ -281,7 +279,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         public void refused(ApiError error) {
             meters.refused("produce", error.reason().name());
             place.setErrorMessage(error.message());
-            end(isDamaged(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.of(error.reason()));
+            end(isDamaged(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error));
         }
 
         /// What a line has damaged is worth sending again, unlike what was wrong from the start.
@@ -292,7 +290,9 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         }
 
         void end(Errors error) {
-            if (topic != null) {
+            if (topic != null
+                    && error != Errors.MESSAGE_TOO_LARGE
+                    && error != Errors.CORRUPT_MESSAGE) {
                 // With an unknown producer, clients go by it whether its records were deleted.
                 place.setLogStartOffset(leaders.logStartOffset(topic, place.index()));
                 if (error == Errors.NOT_LEADER_OR_FOLLOWER

@@ -69,7 +69,7 @@ final class Reading {
         cancel();
         offset = asked.fetchOffset();
         bytesMax = Math.max(1, asked.partitionMaxBytes());
-        leaderEpoch = asked.currentLeaderEpoch();
+        leaderEpoch = Math.max(-1, asked.currentLeaderEpoch());
     }
 
     /// The offset that the client fetches from.
@@ -77,7 +77,7 @@ final class Reading {
         return offset;
     }
 
-    /// Leader epoch that the client knows; negative: it did not say.
+    /// Leader epoch that the client knows; -1: it did not say.
     int leaderEpoch() {
         return leaderEpoch;
     }

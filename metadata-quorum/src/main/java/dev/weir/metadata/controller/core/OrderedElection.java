@@ -24,6 +24,10 @@ final class OrderedElection {
         var changed = new TreeSet<TopicPartition>();
         for (var id : command.partitions()) {
             var state = context.image().topics().partition(id);
+            if (context.image().topics().topic(id.topicId()).isEmpty()) {
+                // The topic was deleted after the caller listed it. That must not stop the others.
+                continue;
+            }
             if (state.isEmpty()) {
                 return Decision.refuse(Code.UNKNOWN_PARTITION, "there is no partition " + id);
             }
