@@ -14,7 +14,7 @@
 
   <properties>
     <weir.it.groups>${weir.test.groups}</weir.it.groups>
-    <weir.it.excludedGroups>faults,examples,console,${weir.test.excludedGroups}</weir.it.excludedGroups>
+    <weir.it.excludedGroups>faults,examples,console,differential,${weir.test.excludedGroups}</weir.it.excludedGroups>
   </properties>
 
   <dependencies>
@@ -104,6 +104,15 @@
       <id>faults</id>
       <properties>
         <weir.it.groups>faults</weir.it.groups>
+        <weir.it.excludedGroups/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Compares the responses of Weir and Apache Kafka to generated requests; see CONTRIBUTING.md. -->
+      <id>differential</id>
+      <properties>
+        <it.test>DifferentialIT</it.test>
+        <weir.it.groups>differential</weir.it.groups>
         <weir.it.excludedGroups/>
       </properties>
     </profile>

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.differential;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/// The deliberate differences between Weir and Kafka. `docs/kafka-differences.md` gives the reason
+/// for each, under the same id.
+enum AllowedDifference {
+    // Features that Weir does not have.
+    API_SET(
+            d ->
+                    d.is(ApiKeys.API_VERSIONS)
+                            && d.path()
+                                    .matches("(api_keys|supported_features|finalized_features).*")),
+    TRANSACTIONS(
+            d ->
+                    d.is(ApiKeys.FIND_COORDINATOR)
+                            && d.has("key_type", 1)
+                            && d.weirFails(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)),
+
+    QUOTAS(d -> d.is(ApiKeys.ALTER_CLIENT_QUOTAS) && d.weirFails(Errors.INVALID_REQUEST)),
+    REPLICA_ASSIGNMENT(AllowedDifference::isReplicaAssignment),
+    BROKER_LOGGERS(
+            d ->
+                    d.is(ApiKeys.LIST_CONFIG_RESOURCES)
+                            && d.weir().isMissingNode()
+                            && d.kafka().path("resource_type").asInt()
+                                    == ConfigRequests.BROKER_LOGGER),
+
+    // Configuration.
+    EXTRA_TOPIC_CONFIGS(
+            d ->
+                    d.path().endsWith(".configs")
+                            && d.kafka().isMissingNode()
+                            && d.configName()
+                                    .matches(
+                                            "durability|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
+    CONFIG_DEFAULTS(AllowedDifference::isOtherDefault),
+    CONFIG_RANGES(AllowedDifference::isOutOfRange),
+    CANONICAL_CONFIG_VALUES(
+            d ->
+                    d.is(ApiKeys.CREATE_TOPICS)
+                            && d.path().endsWith("configs.value")
+                            && d.kafka()
+                                    .asText()
+                                    .replaceAll("[ +]|\\.0$", "")
+                                    .equalsIgnoreCase(d.weir().asText().replaceAll("\\.0$", ""))),
+    DEFAULT_SYNONYMS(
+            d ->
+                    d.path().endsWith(".synonyms")
+                            && (d.kafka().isMissingNode() ? d.weir() : d.kafka())
+                                            .path("source")
+                                            .asInt()
+                                    == 5),
+    UNKNOWN_BROKER_CONFIG(
+            d ->
+                    d.is(ApiKeys.ALTER_CONFIGS, ApiKeys.INCREMENTAL_ALTER_CONFIGS)
+                            && d.has("resource_type", ConfigRequests.BROKER)
+                            && d.has("name", name -> name.asText().matches("|no.such.key"))
+                            && d.isErrorCode()
+                            && d.weir().asInt() != 0),
+    CLUSTER_MIN_ISR(
+            d ->
+                    d.is(ApiKeys.ALTER_CONFIGS)
+                            && d.has("resource_type", ConfigRequests.BROKER)
+                            && d.has("resource_name", name -> name.asText().isEmpty())
+                            && d.isError(Errors.INVALID_CONFIG, Errors.NONE)),
+
+    // Safety.
+    UNCLEAN_ELECTION(AllowedDifference::isUncleanElection),
+    FETCH_BEFORE_FLUSH(
+            d ->
+                    d.has(FetchRequests.BEFORE_FLUSH, JsonNode::asBoolean)
+                            && d.path()
+                                    .matches(
+                                            "responses.partitions.(high_watermark|last_stable_offset|records)")
+                            && d.weirParent().path("high_watermark").asLong()
+                                    < d.kafkaParent().path("high_watermark").asLong()),
+    SHORT_FETCH(AllowedDifference::isShortFetch),
+    FIRST_SEQUENCE(
+            d ->
+                    d.batch().filter(batch -> batch.baseSequence() > 0).isPresent()
+                            && d.isError(Errors.NONE, Errors.UNKNOWN_PRODUCER_ID)),
+    MALFORMED_BATCH(
+            d ->
+                    d.weirFails(Errors.INVALID_RECORD)
+                            && d.batch()
+                                    .filter(
+                                            batch ->
+                                                    batch.defect() == Batch.Defect.TRAILING_BYTES
+                                                            || (batch.producerId().isTextual()
+                                                                    && batch.producerEpoch() < 0))
+                                    .isPresent()),
+    UNKNOWN_GROUP_HEARTBEAT(
+            d ->
+                    d.is(ApiKeys.CONSUMER_GROUP_HEARTBEAT)
+                            && d.isError(Errors.GROUP_ID_NOT_FOUND, Errors.UNKNOWN_MEMBER_ID)),
+    EMPTY_GROUP_ID(
+            d ->
+                    d.is(ApiKeys.FIND_COORDINATOR)
+                            && d.has("key", key -> key.asText().isEmpty())
+                            && d.isError(Errors.NONE, Errors.INVALID_GROUP_ID)),
+
+    // Restrictions of Kafka that Weir does not need.
+    TOPIC_NAME_COLLISION(
+            d ->
+                    d.is(ApiKeys.CREATE_TOPICS)
+                            && d.has("name", name -> name.asText().endsWith("c_d"))
+                            && d.kafkaFails(Errors.INVALID_TOPIC_EXCEPTION)),
+    SOLE_MEMBER_PROTOCOL(
+            d ->
+                    d.has(ClassicGroupRequests.SOLE_MEMBER, JsonNode::asBoolean)
+                            && d.isError(Errors.INCONSISTENT_GROUP_PROTOCOL, Errors.NONE)
+                            && !d.has("protocols", JsonNode::isEmpty)),
+
+    // Bugs and accidents of Kafka.
+    KAFKA_INTERNAL_ERROR(
+            d ->
+                    d.kafkaFails(Errors.UNKNOWN_SERVER_ERROR)
+                            || (!d.path().contains(".")
+                                    && d.kafkaParent().findPath("error_code").asInt()
+                                            == Errors.UNKNOWN_SERVER_ERROR.code())),
+    DELETED_MAX_TIMESTAMP(
+            d ->
+                    d.is(ApiKeys.LIST_OFFSETS)
+                            && !d.isErrorCode()
+                            && d.has("timestamp", -3)
+                            && d.has(FetchRequests.AFTER_DELETION, JsonNode::asBoolean)),
+    DUPLICATE_APPEND_TIME(
+            d ->
+                    d.path().endsWith("log_append_time_ms")
+                            && d.batch().filter(batch -> batch.producerEpoch() >= 0).isPresent()
+                            && d.kafka().isNumber()
+                            && d.weir().asLong() == -1),
+    NEGATIVE_LEADER_EPOCH(
+            d ->
+                    d.path().endsWith("committed_leader_epoch")
+                            && d.kafka().asInt() < -1
+                            && d.weir().asInt() == -1);
+
+    private final Predicate<Difference> rule;
+
+    AllowedDifference(Predicate<Difference> rule) {
+        this.rule = rule;
+    }
+
+    static Optional<AllowedDifference> find(Difference difference) {
+        return Arrays.stream(values()).filter(each -> each.rule.test(difference)).findFirst();
+    }
+
+    String id() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static boolean isReplicaAssignment(Difference d) {
+        return d.weirFails(Errors.INVALID_REQUEST)
+                && switch (d.request().api()) {
+                    case CREATE_TOPICS, CREATE_PARTITIONS ->
+                            d.has("assignments", JsonNode::isArray);
+                    case ALTER_PARTITION_REASSIGNMENTS -> d.has("replicas", JsonNode::isArray);
+                    default -> false;
+                };
+    }
+
+    private static boolean isOtherDefault(Difference d) {
+        return switch (d.configName()) {
+            case "segment.bytes" ->
+                    d.kafka().asText().equals("1073741824")
+                            && d.weir().asText().equals("268435456");
+            case "log.retention.ms" -> d.kafka().isNull() && d.weir().asText().equals("604800000");
+            case "min.insync.replicas" ->
+                    d.path().endsWith("source") && d.kafka().asInt() == 3 && d.weir().asInt() == 5;
+            default -> false;
+        };
+    }
+
+    private static boolean isOutOfRange(Difference d) {
+        var intMax = Integer.toString(Integer.MAX_VALUE);
+        return (d.weirFails(Errors.INVALID_CONFIG) || d.weirFails(Errors.INVALID_REQUEST))
+                && (d.setsConfig(
+                                "segment.bytes|min.insync.replicas|max.message.bytes|message.max.bytes",
+                                intMax)
+                        || d.setsConfig("index.interval.bytes", "0|" + intMax)
+                        || d.setsConfig("(log.)?retention.(bytes|ms)", "-2"));
+    }
+
+    private static boolean isUncleanElection(Difference d) {
+        if (d.is(ApiKeys.ELECT_LEADERS)) {
+            return d.has("election_type", 1)
+                    && d.has("topic_partitions", JsonNode::isNull)
+                    && d.isError(Errors.NONE, Errors.INVALID_REQUEST);
+        }
+        return d.setsConfig("unclean.leader.election.enable", "true")
+                && d.weirFails(Errors.INVALID_CONFIG);
+    }
+
+    /// Weir returned some batches, and only later ones are missing.
+    private static boolean isShortFetch(Difference d) {
+        var returned = d.weirParent().path("records");
+        return d.path().equals("responses.partitions.records")
+                && d.weir().isMissingNode()
+                && !returned.isEmpty()
+                && returned.valueStream()
+                        .allMatch(
+                                batch ->
+                                        batch.path("last_offset").asLong()
+                                                < d.kafka().path("offset").asLong());
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.differential;
+
+import static dev.weir.differential.Trees.list;
+import static dev.weir.differential.Trees.object;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.regex.Pattern;
+
+/// Keeps the rules of the differential test consistent with their documentation, and checks that
+/// they do not hide other differences.
+class AllowedDifferenceTest {
+
+    private static final Request LIST_OFFSETS =
+            new Request(ApiKeys.LIST_OFFSETS, 1, object("topics", list()));
+
+    @Test
+    void documentationListsExactlyTheRulesOfTheTest() throws IOException {
+        var page = Files.readString(Path.of("..", "docs", "kafka-differences.md"));
+        var rows =
+                Pattern.compile("^\\| `([a-z-]+)` \\|.+\\|.+\\|.+\\|$", Pattern.MULTILINE)
+                        .matcher(page)
+                        .results()
+                        .map(row -> row.group(1));
+
+        assertThat(rows)
+                .containsExactlyInAnyOrderElementsOf(
+                        Arrays.stream(AllowedDifference.values())
+                                .map(AllowedDifference::id)
+                                .toList());
+    }
+
+    @Test
+    void comparisonIgnoresTheOrderOfListElements() {
+        assertThat(
+                        Comparison.of(
+                                LIST_OFFSETS,
+                                response(partition(0, 5), partition(1, 6)),
+                                response(partition(1, 6), partition(0, 5))))
+                .isEmpty();
+    }
+
+    @Test
+    void comparisonReportsChangedAndMissingElementsThatNoRuleAllows() {
+        var differences =
+                Comparison.of(
+                        LIST_OFFSETS,
+                        response(partition(0, 5), partition(1, 6)),
+                        response(partition(0, 4)));
+
+        assertThat(differences)
+                .extracting(Difference::location)
+                .containsExactly("topics[t].partitions[0].offset", "topics[t].partitions[1]");
+        assertThat(differences).allMatch(each -> AllowedDifference.find(each).isEmpty());
+    }
+
+    @Test
+    void comparisonReportsAClosedConnection() {
+        var differences =
+                Comparison.of(
+                        LIST_OFFSETS,
+                        response(),
+                        object(BrokerClient.CONNECTION, BrokerClient.CLOSED));
+
+        assertThat(differences)
+                .extracting(Difference::path)
+                .containsExactly(BrokerClient.CONNECTION);
+        assertThat(AllowedDifference.find(differences.getFirst())).isEmpty();
+    }
+
+    private static JsonNode response(Object... partitions) {
+        return object("topics", list(object("name", "t", "partitions", list(partitions))));
+    }
+
+    private static JsonNode partition(int index, long offset) {
+        return object("partition_index", index, "error_code", 0, "offset", offset);
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.differential;
+
+import static dev.weir.differential.Trees.object;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import org.apache.kafka.common.protocol.ApiKeys;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/// The connections and symbols of one sequence on one broker. Connections are named and opened on
+/// first use. Not thread-safe.
+final class BrokerClient implements AutoCloseable {
+
+    /// The field that describes a request without a response.
+    static final String CONNECTION = "connection";
+
+    static final String CLOSED = "closed";
+
+    private static final Duration TIMEOUT =
+            Duration.ofSeconds(Long.getLong("differential.timeout.seconds", 60));
+    private static final String CONTROL = "control";
+
+    private final InetSocketAddress address;
+    private final Symbols symbols = new Symbols();
+    private final Map<String, Socket> sockets = new HashMap<>();
+    private int nextCorrelationId;
+
+    /// A request whose response has not been read yet.
+    record InFlight(String connection, Request request, int correlationId) {}
+
+    BrokerClient(InetSocketAddress address) {
+        this.address = address;
+    }
+
+    InetSocketAddress address() {
+        return address;
+    }
+
+    Symbols symbols() {
+        return symbols;
+    }
+
+    InFlight send(String connection, Request request) {
+        var sent = new InFlight(connection, request, nextCorrelationId++);
+        var socket = sockets.computeIfAbsent(connection, _ -> connect());
+        try {
+            socket.getOutputStream()
+                    .write(WireFormat.encode(request, sent.correlationId(), symbols));
+        } catch (IOException _) {
+            // The broker has closed the connection, which the next read reports.
+        }
+        return sent;
+    }
+
+    /// Returns the response, or an object with only the field [#CONNECTION] if there is none.
+    ObjectNode receive(InFlight sent) {
+        var socket = sockets.get(sent.connection());
+        if (socket == null) {
+            return object(CONNECTION, CLOSED);
+        }
+        try {
+            var in = new DataInputStream(socket.getInputStream());
+            var frame = new byte[in.readInt()];
+            in.readFully(frame);
+            return WireFormat.decode(sent.request(), sent.correlationId(), ByteBuffer.wrap(frame));
+        } catch (IOException e) {
+            disconnect(sent.connection());
+            return object(CONNECTION, e instanceof SocketTimeoutException ? "timed out" : CLOSED);
+        }
+    }
+
+    /// Returns whether a response has started to arrive.
+    boolean isAnswered(InFlight sent) {
+        try {
+            return sockets.get(sent.connection()).getInputStream().available() > 0;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Sends a request that is not compared, and returns its response.
+    ObjectNode call(ApiKeys api, int version, ObjectNode body) {
+        return receive(send(CONTROL, new Request(api, version, body)));
+    }
+
+    /// Polls until the condition holds.
+    void await(String description, BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
+        for (long pauseMs = 1; !condition.getAsBoolean(); pauseMs = Math.min(2 * pauseMs, 50)) {
+            if (System.nanoTime() - deadlineNs > 0) {
+                throw new AssertionError(address + " timed out waiting for " + description);
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
+        }
+    }
+
+    private Socket connect() {
+        try {
+            var socket = new Socket(address.getAddress(), address.getPort());
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            socket.setTcpNoDelay(true);
+            return socket;
+        } catch (IOException e) {
+            throw new UncheckedIOException("failed to connect to " + address, e);
+        }
+    }
+
+    private void disconnect(String connection) {
+        try {
+            sockets.remove(connection).close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        List.copyOf(sockets.keySet()).forEach(this::disconnect);
+    }
+}

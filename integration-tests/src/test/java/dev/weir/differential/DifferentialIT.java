@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.differential;
+
+import static dev.weir.differential.Trees.object;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// Sends the same generated request sequences to Apache Kafka and to Weir, and fails on every
+/// difference between the responses that [AllowedDifference] does not list. `CONTRIBUTING.md`
+/// describes the system properties.
+@Tag("differential")
+class DifferentialIT {
+
+    private static final String PROPERTY = "differential.";
+    private static final int WORKERS = 8;
+
+    /// A smaller run is not expected to reach every version of every API.
+    private static final int FULL_RUN_SEQUENCES = 1_000;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @Test
+    @Timeout(value = 60, unit = TimeUnit.MINUTES)
+    void responsesMatchKafkaExceptForDocumentedDifferences() throws Exception {
+        var seed = Long.getLong(PROPERTY + "seed");
+        long first = seed != null ? seed : Long.getLong(PROPERTY + "first", 1);
+        int count =
+                seed != null ? 1 : Integer.getInteger(PROPERTY + "sequences", FULL_RUN_SEQUENCES);
+        try (var brokers = new Brokers(directory)) {
+            var runningKafka = System.getProperty(PROPERTY + "kafka");
+            var runningWeir = System.getProperty(PROPERTY + "weir");
+            var kafka = runningKafka == null ? brokers.startKafka() : Brokers.address(runningKafka);
+            var weir = runningWeir == null ? brokers.startWeir() : Brokers.address(runningWeir);
+            awaitReady(kafka, 0, 1);
+            awaitReady(weir, 0);
+            var run =
+                    new Run(
+                            kafka,
+                            weir,
+                            commonVersions(kafka, weir),
+                            System.currentTimeMillis(),
+                            seed != null,
+                            new Report());
+
+            runSequences(run, first, count);
+
+            System.out.printf(
+                    "%s, %d s%n",
+                    run.report().summary(), (System.currentTimeMillis() - run.startMs()) / 1000);
+            System.out.println(run.report().examples());
+            assertThat(run.report().failures())
+                    .as(
+                            "undocumented differences; examples are printed above, and"
+                                + " -Ddifferential.seed=SEED traces one")
+                    .isEmpty();
+            if (count >= FULL_RUN_SEQUENCES) {
+                assertThat(notExercised(run)).as("API versions that no sequence used").isEmpty();
+            }
+        }
+    }
+
+    /// Waits until the broker assigns producer ids and has loaded its coordinators.
+    ///
+    /// @param coordinatorTypes key types of FindCoordinator
+    private static void awaitReady(InetSocketAddress address, int... coordinatorTypes) {
+        try (var broker = new BrokerClient(address)) {
+            broker.await(
+                    "a producer id", () -> succeeds(broker, ApiKeys.INIT_PRODUCER_ID, object()));
+            for (int type : coordinatorTypes) {
+                broker.await(
+                        "a coordinator",
+                        () ->
+                                succeeds(
+                                        broker,
+                                        ApiKeys.FIND_COORDINATOR,
+                                        object("key", "key", "key_type", type)));
+            }
+            for (int i = 0; i < 200; i++) {
+                var group = object("group_id", "group" + i);
+                broker.await(
+                        "the group coordinator",
+                        () -> succeeds(broker, ApiKeys.OFFSET_FETCH, group));
+            }
+        }
+    }
+
+    private static boolean succeeds(BrokerClient broker, ApiKeys api, ObjectNode body) {
+        try {
+            return broker.call(api, 2, body).path("error_code").asInt(-1) == 0;
+        } catch (UncheckedIOException _) {
+            return false;
+        }
+    }
+
+    /// Returns, for every API that Weir advertises, the versions that Kafka advertises too.
+    private static Map<ApiKeys, List<Integer>> commonVersions(
+            InetSocketAddress kafka, InetSocketAddress weir) {
+        var ofKafka = versions(kafka);
+        var common = versions(weir);
+        common.forEach((api, versions) -> versions.retainAll(ofKafka.get(api)));
+        return common;
+    }
+
+    private static Map<ApiKeys, List<Integer>> versions(InetSocketAddress address) {
+        var versions = new EnumMap<ApiKeys, List<Integer>>(ApiKeys.class);
+        try (var broker = new BrokerClient(address)) {
+            for (var api : broker.call(ApiKeys.API_VERSIONS, 0, object()).path("api_keys")) {
+                versions.put(
+                        ApiKeys.forId(api.path("api_key").asInt()),
+                        IntStream.rangeClosed(
+                                        api.path("min_version").asInt(),
+                                        api.path("max_version").asInt())
+                                .boxed()
+                                .collect(Collectors.toCollection(ArrayList::new)));
+            }
+        }
+        return versions;
+    }
+
+    private static void runSequences(Run run, long first, int count) throws Exception {
+        var next = new AtomicLong(first);
+        try (var executor = Executors.newFixedThreadPool(WORKERS)) {
+            var workers = new ArrayList<Future<?>>();
+            for (int i = 0; i < Math.min(WORKERS, count); i++) {
+                var barrierTopic = run.prefix() + "barrier" + i;
+                workers.add(
+                        executor.submit(
+                                () -> {
+                                    try (var barrier =
+                                            new MetadataBarrier(run.kafka(), barrierTopic)) {
+                                        for (long seed;
+                                                (seed = next.getAndIncrement()) < first + count; ) {
+                                            runSequence(run, seed, barrier);
+                                        }
+                                    }
+                                }));
+            }
+            for (var worker : workers) {
+                worker.get();
+            }
+        }
+    }
+
+    private static void runSequence(Run run, long seed, MetadataBarrier barrier) {
+        try (var sequence = new Sequence(run, seed)) {
+            var topics = new Topics(sequence, barrier);
+            boolean isComplete = false;
+            try {
+                switch (Math.floorMod(seed, 10)) {
+                    case 0 -> new ClusterRequests(sequence).run();
+                    case 1 -> new TopicRequests(sequence, topics).run();
+                    case 2 -> new ConfigRequests(sequence, topics).run();
+                    case 3 -> new GroupRequests(sequence, topics).run();
+                    case 4, 5 -> new ClassicGroupRequests(sequence, topics).run();
+                    case 6 -> new ConsumerGroupRequests(sequence, topics).run();
+                    default -> new ProduceRequests(sequence, topics).run();
+                }
+                isComplete = true;
+            } catch (Sequence.Diverged _) {
+                // The difference that caused it has been reported or allowed.
+            } catch (RuntimeException | AssertionError e) {
+                sequence.fail(e.getClass().getSimpleName(), e + " at " + e.getStackTrace()[0]);
+            }
+            run.report().finished(isComplete);
+            topics.deleteAll();
+        }
+    }
+
+    private static List<String> notExercised(Run run) {
+        var missing = new ArrayList<String>();
+        run.versions()
+                .forEach(
+                        (api, versions) ->
+                                versions.stream()
+                                        .filter(version -> !run.report().isExercised(api, version))
+                                        .forEach(
+                                                version -> missing.add(Report.name(api, version))));
+        return missing;
+    }
+}
