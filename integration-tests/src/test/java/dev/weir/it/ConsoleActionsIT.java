@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import java.util.stream.IntStream;
 
 /// Re-sending and deleting records through the console's dialogs.
 @Tag("console")
+@ResourceLock("browser")
 class ConsoleActionsIT {
 
     private static ConsoleFixture console;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,6 +41,7 @@ import java.util.concurrent.locks.LockSupport;
 /// The console's pages in a real browser, on three real nodes with a producer and two groups. With
 /// `-Dconsole.pictures=true` the pictures of `docs/console.md` are taken anew.
 @Tag("console")
+@ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleIT {
 

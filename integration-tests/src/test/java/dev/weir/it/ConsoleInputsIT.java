@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,6 +34,7 @@ import java.util.stream.IntStream;
 
 /// The console in a browser with difficult records, names and filters, and foreign web pages.
 @Tag("console")
+@ResourceLock("browser")
 class ConsoleInputsIT {
 
     private static ConsoleFixture console;

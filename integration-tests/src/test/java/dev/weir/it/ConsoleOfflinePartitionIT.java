@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.stream.IntStream;
 
 /// The console in a browser while some partitions of a topic have no leader.
 @Tag("console")
+@ResourceLock("browser")
 class ConsoleOfflinePartitionIT {
 
     private static ConsoleFixture console;
