@@ -4,6 +4,8 @@ package dev.weir.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeStart;
@@ -24,6 +26,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.record.RecordBatches;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
@@ -61,10 +64,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Clients that ask nodes with a heap of 256 MB for more than that. Node 1 leads the partitions
 /// that are used; node 3 is a Kafka gateway and forwards to it.
@@ -269,6 +274,36 @@ class MemoryLimitsIT {
                             .isInstanceOf(StatusRuntimeException.class)
                             .hasMessageContaining("split it into several");
                 });
+    }
+
+    @Test
+    void answersEachOfHundredsOfConcurrentLargeAppends() throws Exception {
+        int partition = createTopic("appends", 1, Map.of());
+        var record = NewRecord.newBuilder().setValue(ByteString.copyFrom(new byte[1_000_000]));
+        var request =
+                AppendRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName("appends"))
+                        .setPartition(partition)
+                        .setRecords(RecordSet.newBuilder().addRecords(record))
+                        .build();
+        var stubs =
+                Stream.generate(() -> ProduceServiceGrpc.newFutureStub(channel(LEADER)))
+                        .limit(2)
+                        .toList();
+        var calls =
+                IntStream.range(0, 500).mapToObj(i -> stubs.get(i % 2).append(request)).toList();
+
+        var outcomes = new ArrayList<Status.Code>();
+        for (var call : calls) {
+            try {
+                call.get();
+                outcomes.add(Status.Code.OK);
+            } catch (ExecutionException e) {
+                outcomes.add(Status.fromThrowable(e).getCode());
+            }
+        }
+
+        assertThat(outcomes).containsOnly(Status.Code.OK, Status.Code.RESOURCE_EXHAUSTED);
     }
 
     /// Returns the partition that [#LEADER] leads.

@@ -35,8 +35,10 @@ public final class GrpcServer implements AutoCloseable {
 
     /// HTTP/2 streams reset by either side that a client's connection may have in a window
     /// (CVE-2023-44487, CVE-2025-8671). One between nodes carries the calls of many clients: what
-    /// they give up must not end those of the others.
-    private static final int RESETS_MAX = 200;
+    /// they give up must not end those of the others. A client resets every call that is refused
+    /// while it is still sending, so the limit is several times the default number of concurrent
+    /// calls.
+    private static final int RESETS_MAX = 1_000;
 
     private static final int RESET_WINDOW_S = 30;
     private static final int HEADER_BYTES_MAX = 8 * 1024;
@@ -173,6 +175,9 @@ public final class GrpcServer implements AutoCloseable {
                 .keepAliveTimeout(listener.answerMs(), TimeUnit.MILLISECONDS);
         if (listener.peers() == Peers.CLIENTS) {
             limitClients(builder);
+            builder.addStreamTracerFactory(
+                    new PartialRequests(
+                            Runtime.getRuntime().maxMemory(), listener.messageBytesMax()));
         }
     }
 

@@ -157,7 +157,11 @@ public final class RequestSizeGuard<Q, A>
 
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
-        return new Listener(call, handler.startCall(call, headers));
+        var listener = new Listener(call, handler.startCall(call, headers));
+        if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            PartialRequests.count(listener::refuse);
+        }
+        return listener;
     }
 
     private final class Listener extends SimpleForwardingServerCallListener<Q> {

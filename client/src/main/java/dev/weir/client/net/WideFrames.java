@@ -139,6 +139,7 @@ public final class WideFrames {
         public void handlerAdded(ChannelHandlerContext ctx) {
             connection.setCumulator(new AdaptiveCumulator(KEPT_READ_BYTES_MIN));
             if (isServer) {
+                InterleavedFrameCopier.install(connection.decoder());
                 ctx.pipeline().addBefore(ctx.name(), null, new FlushesTogether());
             }
             ctx.pipeline()
