@@ -261,12 +261,15 @@ public final class BrokerNode implements AutoCloseable {
         var producerIds =
                 new ProducerIds(
                         metadata.gateway(), config.nodeId(), incarnation, Duration.ofSeconds(5));
+        var groupMemory = MemoryShares.forGroups();
+        NodeGauges.registerGroups(metrics, groupMemory);
         var groups =
                 new GroupCoordinators(
                         config.nodeId(),
                         metadata,
                         data.partitions(),
                         Settings.groups(config),
+                        groupMemory,
                         data.clock()::mayExpire);
         parts.add(Part.GROUPS, groups::close);
         var identity =

@@ -3,10 +3,13 @@ package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.group.core.GroupMemory;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.ListenerMemory;
 import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.ResponseMemory;
 import dev.weir.replica.core.Lane;
+import dev.weir.turns.StreamTimers;
 
 /// Derives the memory limits of a node from `in.flight.memory.percent`.
 ///
@@ -16,7 +19,7 @@ import dev.weir.replica.core.Lane;
 ///
 /// Records on their way to consumers are mostly outside the heap. They may take the same share
 /// again: two thirds for clients and one third for other nodes. `Consume` streams decode on the
-/// heap, and may take half of the share.
+/// heap, and may take half of the share. Responses without records have the same limits as records.
 ///
 /// @param clientBytes the limit for produce requests of clients
 /// @param forwardedBytes the limit for produce requests that other nodes forward
@@ -35,12 +38,19 @@ record MemoryShares(long clientBytes, long forwardedBytes, long laneBytes) {
                 config.get(BrokerConfigKey.IN_FLIGHT_MEMORY_PERCENT));
     }
 
+    /// Creates the limit for consumer groups: an eighth of the heap, so that a node can also take
+    /// over the groups of two failed nodes.
+    static GroupMemory forGroups() {
+        return new GroupMemory(Runtime.getRuntime().maxMemory() / 8);
+    }
+
     /// Creates the budgets of the client listener.
     ListenerMemory forClients() {
         return new ListenerMemory(
                 new MemoryBudget(clientBytes),
                 new MemoryBudget(clientBytes),
-                new FetchMemory(4 * clientBytes));
+                new FetchMemory(4 * clientBytes),
+                new ResponseMemory(4 * clientBytes, StreamTimers::nowMs));
     }
 
     /// Creates the limit for large batches in `Consume` streams.
@@ -48,11 +58,17 @@ record MemoryShares(long clientBytes, long forwardedBytes, long laneBytes) {
         return new FetchMemory(3 * clientBytes);
     }
 
+    /// Creates the limit for the subscriptions of all fetch streams.
+    MemoryBudget forSubscriptions() {
+        return new MemoryBudget(2 * clientBytes);
+    }
+
     /// Creates the budgets of the internal listener.
     ListenerMemory forNodes() {
         return new ListenerMemory(
                 new MemoryBudget(forwardedBytes),
                 new MemoryBudget(forwardedBytes),
-                new FetchMemory(2 * forwardedBytes));
+                new FetchMemory(2 * forwardedBytes),
+                new ResponseMemory(2 * forwardedBytes, StreamTimers::nowMs));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.group.core.GroupMemory;
 import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
@@ -96,6 +97,17 @@ final class NodeGauges {
         metrics.count(
                 NodeMetric.FETCH_MEMORY_REVOCATIONS,
                 () -> budgets.sumOfFetchMemory(FetchMemory::revocations));
+        var clients = budgets.clients().responses();
+        var nodes = budgets.nodes().responses();
+        metrics.gauge(
+                NodeMetric.RESPONSE_MEMORY_USED, () -> clients.usedBytes() + nodes.usedBytes());
+        metrics.count(
+                NodeMetric.RESPONSE_MEMORY_REFUSALS, () -> clients.refusals() + nodes.refusals());
+    }
+
+    static void registerGroups(NodeMetrics metrics, GroupMemory memory) {
+        metrics.gauge(NodeMetric.GROUP_MEMORY_USED, memory::usedBytes);
+        metrics.gauge(NodeMetric.GROUP_MEMORY_LIMIT, memory::limitBytes);
     }
 
     static void registerLaneBudgets(NodeMetrics metrics, Collection<MemoryBudget> budgets) {

@@ -5,12 +5,14 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.RequestSizeGuard;
+import dev.weir.broker.grpc.ResponseSizeGuard;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 
 import java.io.IOException;
@@ -45,8 +47,10 @@ record NodeListeners(BrokerConfig config, EventLoops loops, NodeState state, Nod
     GrpcServer forClients(NodeServices services) {
         try {
             var budget = services.budgets().clients().requests();
+            var responses = new ResponseSizeGuard(services.budgets().clients().responses());
             var guarded =
                     services.services().stream()
+                            .map(service -> ServerInterceptors.intercept(service, responses))
                             .map(service -> RequestSizeGuard.guard(service, budget))
                             .toList();
             return start(Settings.listener(config), guarded, services);

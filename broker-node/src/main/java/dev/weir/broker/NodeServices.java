@@ -200,6 +200,7 @@ public final class NodeServices implements AutoCloseable {
                         forwarding,
                         limits,
                         budgets.clients().fetch(),
+                        MemoryShares.of(parts.config()).forSubscriptions(),
                         workers,
                         timers,
                         parts.metrics(),

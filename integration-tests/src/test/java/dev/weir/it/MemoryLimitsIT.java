@@ -35,6 +35,9 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -57,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -307,6 +311,58 @@ class MemoryLimitsIT {
     }
 
     /// Returns the partition that [#LEADER] leads.
+    @Test
+    void describesTheConfigsOfTwoThousandTopicsWithDocumentation() throws IOException {
+        var admin = open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4);
+
+        admin.send(describeConfigs(2_000));
+
+        assertThat(admin.receive(DescribeConfigsResponseData.class).results()).hasSize(2_000);
+    }
+
+    @Test
+    void closesTheConnectionThatAsksForAResponseLargerThanTheHeap() throws IOException {
+        var admin = open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4);
+
+        admin.send(describeConfigs(45_000));
+
+        assertThatThrownBy(() -> admin.receive(DescribeConfigsResponseData.class))
+                .isInstanceOf(EOFException.class);
+    }
+
+    @Test
+    void servesLargeResponsesWhileOtherClientsNeverReadTheirs() throws IOException {
+        var request = describeConfigs(1_000);
+        for (int i = 0; i < 60; i++) {
+            open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4).send(request);
+        }
+
+        Await.until(
+                "a client that reads is served",
+                () -> {
+                    try (var admin =
+                            new KafkaSocket(cluster.node(LEADER), ApiKeys.DESCRIBE_CONFIGS, 4)) {
+                        admin.send(request);
+                        return admin.receive(DescribeConfigsResponseData.class).results().size()
+                                == 1_000;
+                    } catch (IOException _) {
+                        return false;
+                    }
+                });
+    }
+
+    private static DescribeConfigsRequestData describeConfigs(int times) {
+        var topic =
+                new DescribeConfigsResource()
+                        .setResourceType((byte) 2)
+                        .setResourceName(BACKLOG)
+                        .setConfigurationKeys(null);
+        return new DescribeConfigsRequestData()
+                .setIncludeDocumentation(true)
+                .setIncludeSynonyms(true)
+                .setResources(Collections.nCopies(times, topic));
+    }
+
     private int createTopic(String name, int replicas, Map<String, String> configs) {
         client.admin().createTopic(new NewTopic(name, 3, replicas, configs), false);
         cluster.awaitInSync(client, name);

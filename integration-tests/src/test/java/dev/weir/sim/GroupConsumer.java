@@ -312,7 +312,7 @@ final class GroupConsumer extends GroupClient {
             case REBALANCE_TIMED_OUT, MEMBER_MOVED -> new MembershipEnd.Broken(0);
             case UNKNOWN_MEMBER, FENCED_EPOCH -> new MembershipEnd.Removed(CAUSE);
             case INSTANCE_ID_IN_USE -> new MembershipEnd.Taken(CAUSE);
-            case GROUP_FULL, GROUP_NOT_EMPTY, OTHER_KIND, UNKNOWN_GROUP ->
+            case GROUP_FULL, COORDINATOR_FULL, GROUP_NOT_EMPTY, OTHER_KIND, UNKNOWN_GROUP ->
                     new MembershipEnd.Refused(CAUSE);
         };
     }

@@ -167,6 +167,7 @@ final class GroupStub extends GroupClient {
             }
             case INSTANCE_ID_IN_USE,
                     GROUP_FULL,
+                    COORDINATOR_FULL,
                     GROUP_NOT_EMPTY,
                     OTHER_KIND,
                     UNKNOWN_GROUP,

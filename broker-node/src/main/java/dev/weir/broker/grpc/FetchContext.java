@@ -4,6 +4,7 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.grpc.produce.TopicNews;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.Forwarding;
@@ -19,6 +20,7 @@ import java.util.concurrent.Executor;
 /// @param forwarding for what other nodes lead
 /// @param limits what readers are held to
 /// @param memory bounds the records that have been read and not sent
+/// @param subscriptions bounds the subscriptions of all fetch streams together
 /// @param workers bounded; decodes structured reads
 /// @param timers for silent streams and waiting reads
 /// @param meters counts
@@ -29,6 +31,7 @@ public record FetchContext(
         Forwarding forwarding,
         ApiLimits limits,
         FetchMemory memory,
+        MemoryBudget subscriptions,
         Executor workers,
         StreamTimers timers,
         RequestMeters meters,
@@ -42,6 +45,7 @@ public record FetchContext(
                 forwarding,
                 limits,
                 otherMemory,
+                subscriptions,
                 workers,
                 timers,
                 otherMeters,

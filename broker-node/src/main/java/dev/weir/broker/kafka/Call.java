@@ -7,6 +7,7 @@ import dev.weir.broker.security.Caller;
 import io.netty.channel.EventLoop;
 
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Message;
 
 import java.util.function.Supplier;
 
@@ -43,6 +44,21 @@ public interface Call {
     /// Returns the memory of the request's bytes to the budget before the response is ready. The
     /// handler must have dropped every reference to them, including the parsed request.
     void bytesReleased();
+
+    /// Counts a part of the response while it is being built. A handler must do so if the response
+    /// can be much larger than the request.
+    ///
+    /// @param serializedBytes the size of the part; 0 only checks whether an earlier part was
+    ///   refused
+    /// @return false if the response does not fit into memory or the client has gone. The
+    ///   connection is closed then, and the handler must drop the part and stop
+    boolean tryReserve(long serializedBytes);
+
+    /// Like [#tryReserve(long)], for an element of a list in the response.
+    default boolean tryReserve(Message part) {
+        // Not the request's version: handlers convert to old versions last.
+        return tryReserve(SerializedSize.of(part, part.highestSupportedVersion()));
+    }
 
     /// The memory limit for records in responses.
     FetchMemory fetchMemory();

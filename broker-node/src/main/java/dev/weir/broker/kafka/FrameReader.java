@@ -20,6 +20,9 @@ final class FrameReader {
     /// The largest request other than Produce. Parsing multiplies its size.
     private static final int OTHER_BYTES_MAX = 8 << 20;
 
+    /// The largest request other than Produce that does not wait behind larger ones.
+    private static final int SMALL_BYTES_MAX = 4 << 10;
+
     private final KafkaContext context;
     private final OpenCall.Host host;
     private final Runnable onAdmitted;
@@ -106,7 +109,8 @@ final class FrameReader {
         int capacityBytes = Math.min(sizeBytes, context.frameBytesMax());
         var budget = context.budget(apiKey);
         var memory = new RequestMemory(budget, capacityBytes);
-        if (budget.tryAcquire(capacityBytes)) {
+        boolean isSmall = apiKey != Api.PRODUCE.key() && sizeBytes <= SMALL_BYTES_MAX;
+        if (isSmall ? budget.tryAcquireAhead(capacityBytes) : budget.tryAcquire(capacityBytes)) {
             frame = new Frame(apiKey, sizeBytes, capacityBytes, memory, StreamTimers.nowMs());
             return;
         }

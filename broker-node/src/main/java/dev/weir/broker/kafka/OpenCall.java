@@ -81,6 +81,7 @@ final class OpenCall implements Call {
     private final Handlers.Served<?> served;
     private final RequestHeaderData header;
     private final RequestMemory memory;
+    private final CountedResponse counted;
     private final @Nullable OversizedProduce oversized;
 
     /// `null` once the request has been parsed, so that its bytes can be collected before the
@@ -107,6 +108,7 @@ final class OpenCall implements Call {
         this.header = header;
         this.body = body;
         this.memory = frame.memory();
+        this.counted = new CountedResponse(host, served.api());
         this.oversized = frame.oversized();
         this.refusal = refusal;
     }
@@ -215,6 +217,10 @@ final class OpenCall implements Call {
             return;
         }
         memory.releaseAll();
+        if (!counted.trySet(response, version())) {
+            afterwards.run();
+            return;
+        }
         if (oversized != null && response instanceof ProduceResponseData produce) {
             oversized.explain(produce);
         }
@@ -236,12 +242,13 @@ final class OpenCall implements Call {
                                         response);
                     } catch (RuntimeException | Error e) {
                         LOG.error("an answer to {} cannot be written", api, e);
+                        counted.close();
                         afterwards.run();
                         host.disconnect(DEFECT, "an answer that cannot be written");
                         host.answered(this, Answer.NONE);
                         return;
                     }
-                    host.answered(this, new Answer(parts, afterwards));
+                    host.answered(this, new Answer(parts, counted.serialized(afterwards)));
                 },
                 afterwards);
     }
@@ -250,6 +257,7 @@ final class OpenCall implements Call {
     public void end() {
         if (isAnswered.compareAndSet(false, true)) {
             memory.releaseAll();
+            counted.close();
             later(
                     () -> {
                         if (!host.isEnded()) {
@@ -273,6 +281,11 @@ final class OpenCall implements Call {
     @Override
     public void bytesReleased() {
         memory.releaseFrame();
+    }
+
+    @Override
+    public boolean tryReserve(long serializedBytes) {
+        return counted.tryAdd(serializedBytes);
     }
 
     @Override
@@ -381,6 +394,7 @@ final class OpenCall implements Call {
 
     /// The connection is gone. On the event loop.
     void disconnected() {
+        counted.close();
         if (!isPipelined()) {
             memory.releaseAll();
         }

@@ -15,6 +15,7 @@ import dev.weir.broker.group.GroupAdmin;
 import dev.weir.broker.group.GroupCoordinators;
 import dev.weir.broker.group.GroupRoutes;
 import dev.weir.broker.group.GroupTopic;
+import dev.weir.broker.group.core.GroupMemory;
 import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.grpc.CallGuard;
 import dev.weir.broker.grpc.FetchContext;
@@ -24,6 +25,7 @@ import dev.weir.broker.grpc.group.NodeGroups;
 import dev.weir.broker.grpc.produce.TopicNews;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.limits.OpenStreams;
 import dev.weir.broker.metrics.RequestMeters;
@@ -154,7 +156,12 @@ class ForwardedJoinTest {
         var partitions = new NoPartitions();
         groups =
                 new GroupCoordinators(
-                        SELF, source, partitions, new GroupSettings(1, 1, 1, 1), () -> true);
+                        SELF,
+                        source,
+                        partitions,
+                        new GroupSettings(1, 1, 1, 1),
+                        new GroupMemory(1 << 20),
+                        () -> true);
         var access = new Access(Authorizer.ALLOW_ALL);
         Map<Integer, Channel> peers = Map.of(1, toOne.channel, 2, toTwo.channel);
         var forwarding =
@@ -174,6 +181,7 @@ class ForwardedJoinTest {
                         forwarding,
                         new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
                         forwarding.fetchMemory(),
+                        new MemoryBudget(1 << 20),
                         Runnable::run,
                         timers,
                         RequestMeters.NONE,

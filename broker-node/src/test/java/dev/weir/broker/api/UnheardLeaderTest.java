@@ -16,6 +16,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupCoordinators;
 import dev.weir.broker.group.GroupRoutes;
 import dev.weir.broker.group.GroupTopic;
+import dev.weir.broker.group.core.GroupMemory;
 import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.grpc.CallGuard;
 import dev.weir.broker.grpc.admin.ExplainContext;
@@ -109,6 +110,7 @@ class UnheardLeaderTest {
                                 source,
                                 new NoPartitions(),
                                 new GroupSettings(1, 1, 1, 1),
+                                new GroupMemory(1 << 20),
                                 () -> true)) {
             var server =
                     InProcessServerBuilder.forName(name)

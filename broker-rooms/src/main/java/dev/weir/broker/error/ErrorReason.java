@@ -127,8 +127,8 @@ public enum ErrorReason {
             "Repeat after the delay in `RetryInfo`."),
     SUBSCRIPTION_LIMIT(
             Retry.NO,
-            "A fetch stream has as many subscriptions as allowed.",
-            "Open another stream, or unsubscribe."),
+            "A fetch stream, or the node, has as many subscriptions as allowed.",
+            "Unsubscribe, or open another stream if the limit is that of the stream."),
     WATCH_LIMIT(
             Retry.YES,
             "The node serves as many metadata watches as allowed.",
@@ -232,8 +232,9 @@ public enum ErrorReason {
             "Give each member an instance id of its own, or none."),
     GROUP_FULL(
             Retry.NO,
-            "The group has as many members as it may.",
-            "Use fewer members, or another group."),
+            "The group has as many members as it may, or its coordinator has no memory for more"
+                + " groups, members or offsets.",
+            "Use fewer members, delete unused groups, or increase `WEIR_HEAP`."),
     GROUP_NOT_EMPTY(
             Retry.NO,
             "Members own what was to be changed or forgotten.",

@@ -2,7 +2,9 @@
 package dev.weir.broker.group;
 
 import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupMemory;
 import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.group.core.GroupShard;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupTime;
 import dev.weir.broker.metadata.MetadataSource;
@@ -49,6 +51,7 @@ public final class GroupCoordinators implements AutoCloseable {
     private final MetadataSource metadata;
     private final PartitionRegistry partitions;
     private final GroupSettings settings;
+    private final GroupMemory memory;
     private final BooleanSupplier mayExpire;
     private final ScheduledThreadPoolExecutor thread;
     private final Map<Integer, LedShard> shards = new HashMap<>();
@@ -61,13 +64,16 @@ public final class GroupCoordinators implements AutoCloseable {
     ///
     /// @param nodeId this node
     /// @param partitions the node's replicas
+    /// @param memory bounds the groups of all partitions together
     /// @param mayExpire whether the node's wall clock may decide that something is old
     public GroupCoordinators(
             int nodeId,
             MetadataSource metadata,
             PartitionRegistry partitions,
             GroupSettings settings,
+            GroupMemory memory,
             BooleanSupplier mayExpire) {
+        this.memory = memory;
         this.mayExpire = mayExpire;
         this.nodeId = nodeId;
         this.metadata = metadata;
@@ -203,7 +209,7 @@ public final class GroupCoordinators implements AutoCloseable {
                                                 replica,
                                                 state.leaderEpoch(),
                                                 metadata,
-                                                settings,
+                                                new GroupShard(settings, memory),
                                                 thread,
                                                 this::now,
                                                 this::tickLater);

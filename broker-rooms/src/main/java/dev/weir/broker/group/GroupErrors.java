@@ -106,6 +106,13 @@ public final class GroupErrors {
             case GROUP_FULL ->
                     ApiError.of(
                             ErrorReason.GROUP_FULL, name + " has as many members as it may have");
+            case COORDINATOR_FULL ->
+                    ApiError.of(
+                            ErrorReason.GROUP_FULL,
+                            "the coordinator of "
+                                    + name
+                                    + " has no memory for more groups, members or offsets; delete"
+                                    + " unused groups, or increase WEIR_HEAP");
             case GROUP_NOT_EMPTY ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,

@@ -4,7 +4,6 @@ package dev.weir.broker.group;
 import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.group.core.GroupShard;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupTime;
@@ -53,7 +52,7 @@ final class LedShard {
             Partition partition,
             int leaderEpoch,
             MetadataSource metadata,
-            GroupSettings settings,
+            GroupShard groups,
             ScheduledExecutorService thread,
             Supplier<GroupTime> clock,
             Runnable onDue) {
@@ -63,7 +62,7 @@ final class LedShard {
         this.thread = thread;
         this.clock = clock;
         this.onDue = onDue;
-        this.groups = new GroupShard(settings);
+        this.groups = groups;
         this.log = new GroupLog(partition, leaderEpoch, thread, this::lost);
     }
 
@@ -203,6 +202,7 @@ final class LedShard {
     void end() {
         stage = Stage.ENDED;
         log.close();
+        groups.close();
         var orphans = List.copyOf(listeners.values());
         listeners.clear();
         orphans.forEach(GroupListener::onMoved);

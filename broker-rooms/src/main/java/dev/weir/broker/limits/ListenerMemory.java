@@ -7,4 +7,6 @@ package dev.weir.broker.limits;
 /// @param produce for produce requests
 /// @param requests for all other requests
 /// @param fetch for records on their way to consumers
-public record ListenerMemory(MemoryBudget produce, MemoryBudget requests, FetchMemory fetch) {}
+/// @param responses for responses without records
+public record ListenerMemory(
+        MemoryBudget produce, MemoryBudget requests, FetchMemory fetch, ResponseMemory responses) {}

@@ -13,13 +13,15 @@ import java.util.LinkedHashSet;
 ///
 /// A request larger than three quarters of the limit is admitted as soon as that much is free, so
 /// small, long-lived allocations cannot block it. Only such a request takes the count above the
-/// limit, apart from [#charge].
+/// limit, apart from [#charge] and [#tryAcquireAhead].
 ///
 /// **Threading:** thread-safe. A continuation runs outside the lock, on the thread that freed the
 /// memory or on one that is already running continuations.
 public final class MemoryBudget {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryBudget.class);
+
+    private static final int AHEAD_FACTOR = 4;
 
     private final long limitBytes;
     private final LinkedHashSet<Waiter> waiting = new LinkedHashSet<>();
@@ -110,6 +112,20 @@ public final class MemoryBudget {
     public boolean tryAcquire(long bytes) {
         synchronized (waiting) {
             boolean admitted = waiting.isEmpty() && fits(bytes);
+            if (admitted) {
+                usedBytes += bytes;
+            }
+            return admitted;
+        }
+    }
+
+    /// Counts the bytes of a small request ahead of all waiting requests, unless four times the
+    /// limit is in use. One large request can take more than the limit once it is parsed, and can
+    /// hold it for as long as its client chooses; that must not stop the heartbeats of other
+    /// clients.
+    public boolean tryAcquireAhead(long bytes) {
+        synchronized (waiting) {
+            boolean admitted = usedBytes + bytes <= AHEAD_FACTOR * limitBytes;
             if (admitted) {
                 usedBytes += bytes;
             }

@@ -20,6 +20,17 @@ public final class Overload {
                         "at most " + budget.limitBytes() + " bytes in flight");
     }
 
+    /// A response does not fit into the memory for responses.
+    public static ApiError ofResponses(ResponseMemory memory, long responseBytes) {
+        return ApiError.of(
+                        ErrorReason.NODE_OVERLOADED,
+                        "the node has no memory for a response of %d bytes; retry, request less, or increase WEIR_HEAP"
+                                .formatted(responseBytes))
+                .violating(
+                        "in.flight.memory.percent",
+                        "at most " + memory.responseBytesMax() + " bytes in one response");
+    }
+
     /// The threads that encode and decode structured records have too much in line.
     public static ApiError ofWorkers() {
         return ApiError.of(

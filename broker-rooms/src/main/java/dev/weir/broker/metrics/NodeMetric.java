@@ -48,6 +48,24 @@ public enum NodeMetric {
             "counter",
             "Times that memory was taken from a consumer that did not read, because other consumers"
                     + " were waiting for it."),
+    RESPONSE_MEMORY_USED(
+            "weir_response_memory_used_bytes",
+            "gauge",
+            "Bytes of large responses without records that are being built or have not been sent"
+                    + " yet."),
+    RESPONSE_MEMORY_REFUSALS(
+            "weir_response_memory_refusals_total",
+            "counter",
+            "Responses that were dropped because they did not fit into memory."),
+    GROUP_MEMORY_USED(
+            "weir_group_memory_used_bytes",
+            "gauge",
+            "Estimated heap of the consumer groups that this node coordinates."),
+    GROUP_MEMORY_LIMIT(
+            "weir_group_memory_limit_bytes",
+            "gauge",
+            "Size above which no consumer group may grow. New groups are refused from three"
+                    + " quarters of it."),
     FETCH_RESPONSES(
             "weir_fetch_responses_total",
             "counter",

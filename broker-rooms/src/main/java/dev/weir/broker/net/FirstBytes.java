@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.net;
 
+import io.grpc.Attributes;
 import io.grpc.ServerCredentials;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -22,6 +25,9 @@ import java.util.function.Supplier;
 /// Until then nothing of HTTP/2 is in the pipeline, because it speaks unasked. Reaches into gRPC's
 /// netty internals: try it again at each new version.
 public final class FirstBytes {
+
+    /// The connection of a gRPC call, in the call's attributes.
+    public static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("weir-channel");
 
     private FirstBytes() {}
 
@@ -68,7 +74,7 @@ public final class FirstBytes {
         private final Other other;
 
         /// With it gRPC begins to negotiate: kept until it is known that this is HTTP/2.
-        private @Nullable Object beginning;
+        private @Nullable ProtocolNegotiationEvent beginning;
 
         Listener(Supplier<ChannelHandler> http2, Other other) {
             this.http2 = http2;
@@ -77,8 +83,13 @@ public final class FirstBytes {
 
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-            if (event.getClass().getSimpleName().equals("ProtocolNegotiationEvent")) {
-                beginning = event;
+            if (event instanceof ProtocolNegotiationEvent negotiation) {
+                var attributes =
+                        InternalProtocolNegotiationEvent.getAttributes(negotiation).toBuilder()
+                                .set(CHANNEL, ctx.channel())
+                                .build();
+                beginning =
+                        InternalProtocolNegotiationEvent.withAttributes(negotiation, attributes);
             } else {
                 ctx.fireUserEventTriggered(event);
             }

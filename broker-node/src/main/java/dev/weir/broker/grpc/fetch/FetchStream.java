@@ -38,8 +38,6 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.Map;
 
 /// One fetch stream: subscriptions take turns, and one push is under way at a time.
 ///
@@ -71,7 +69,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     /// The batches that the transport has not sent yet.
     private final FetchMemory.Lease unsent;
 
-    private final Map<Integer, FetchSubscription> subscriptions = new HashMap<>();
+    private final StreamSubscriptions subscriptions;
     private final ArrayDeque<FetchSubscription> ready = new ArrayDeque<>();
     private @Nullable FetchSubscription turn;
     private long creditBytes;
@@ -83,6 +81,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         this.context = context;
         this.caller = caller;
         this.call = call;
+        this.subscriptions = new StreamSubscriptions(context.subscriptions());
         this.unsent = context.memory().lease(() -> event(this::resetSlowConsumer));
         this.news = context.news().new Reader(topic -> event(() -> tell(topic)));
         var place = new Place();
@@ -196,7 +195,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         try {
             var subscription =
                     SubscribeRequests.open(request, context, caller, subscriptions.size());
-            subscriptions.put(id, subscription);
+            subscriptions.add(subscription);
             if (request.hasTopicPartitions()) {
                 news.goesBy(subscription.topic(), request.getTopicPartitions());
             }
@@ -229,6 +228,8 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         if (subscription != null) {
             subscription.end();
             forwarded.remove(subscription);
+            // A stream without credit never takes it from the queue.
+            ready.remove(subscription);
             if (subscription == turn) {
                 turn = null;
             }
@@ -332,7 +333,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     }
 
     private void remove(FetchSubscription subscription) {
-        subscriptions.remove(subscription.id(), subscription);
+        subscriptions.remove(subscription);
         subscription.end();
         forwarded.remove(subscription);
     }
@@ -418,8 +419,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         news.close();
         context.streams().remove(this);
         context.meters().streams("fetch", -1);
-        subscriptions.values().forEach(FetchSubscription::end);
-        subscriptions.clear();
+        subscriptions.endAll();
         ready.clear();
         turn = null;
     }

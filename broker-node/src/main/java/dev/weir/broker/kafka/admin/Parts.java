@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.kafka.Call;
+import dev.weir.broker.kafka.ResponseParts;
 import dev.weir.broker.security.Caller;
 import dev.weir.turns.StreamTimers;
 
@@ -10,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,16 +47,9 @@ record Parts<P, R>(Function<P, CompletionStage<R>> work, BiFunction<P, Refused, 
     void then(Call call, Iterable<? extends P> parts, Consumer<List<R>> next) {
         call.blocking(
                 () -> {
-                    var done = new ArrayList<CompletableFuture<R>>();
-                    parts.forEach(part -> done.add(begin(part)));
                     var _ =
-                            CompletableFuture.allOf(done.toArray(CompletableFuture<?>[]::new))
-                                    .thenRun(
-                                            () ->
-                                                    next.accept(
-                                                            done.stream()
-                                                                    .map(CompletableFuture::join)
-                                                                    .toList()))
+                            ResponseParts.<P, R>collect(call, parts, this::begin)
+                                    .thenAccept(next)
                                     .exceptionally(defect -> failed(call, defect));
                 });
     }

@@ -87,6 +87,11 @@ final class InnerCall implements Call {
     }
 
     @Override
+    public boolean tryReserve(long serializedBytes) {
+        return outer.tryReserve(serializedBytes);
+    }
+
+    @Override
     public FetchMemory fetchMemory() {
         return outer.fetchMemory();
     }

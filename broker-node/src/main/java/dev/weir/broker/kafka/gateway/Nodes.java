@@ -93,7 +93,7 @@ public record Nodes(
                 then.accept(new Reply.Lost(false));
             } else {
                 byNode.put(node, known);
-                known.ask(question, then);
+                known.ask(question, call::tryReserve, then);
             }
         }
 

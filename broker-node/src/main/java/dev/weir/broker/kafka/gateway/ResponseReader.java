@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /// Splits the bytes from another node into responses, and passes each on as a [Response]. A large
@@ -32,15 +33,17 @@ final class ResponseReader extends ChannelInboundHandlerAdapter {
     record Response(ByteBuffer bytes, Runnable release) {}
 
     private final @Nullable Supplier<FetchMemory.Lease> leases;
+    private final IntPredicate reserve;
     private final ArrayDeque<ByteBuf> arrived = new ArrayDeque<>();
     private int length;
     private int lengthBytes;
     private FetchMemory.@Nullable Lease lease;
     private @Nullable ByteBuf body;
 
-    /// @param leases `null` if the responses carry no records; they are then not counted, and need
-    ///   not be released
-    ResponseReader(@Nullable Supplier<FetchMemory.Lease> leases) {
+    /// @param leases `null` if the responses carry no records; they then need not be released
+    /// @param reserve counts a response without records by its length, and returns whether it fits
+    ResponseReader(@Nullable Supplier<FetchMemory.Lease> leases, IntPredicate reserve) {
+        this.reserve = reserve;
         this.leases = leases;
     }
 
@@ -75,6 +78,9 @@ final class ResponseReader extends ChannelInboundHandlerAdapter {
     private void allocate(ChannelHandlerContext ctx) {
         if (length <= 0 || length > RESPONSE_BYTES_MAX) {
             throw new IllegalArgumentException("a response claims " + length + " bytes");
+        }
+        if (leases == null && !reserve.test(length)) {
+            throw new IllegalStateException("no memory for a response of " + length + " bytes");
         }
         if (leases == null || length <= UNCOUNTED_BYTES_MAX) {
             body = Unpooled.buffer(length, length);

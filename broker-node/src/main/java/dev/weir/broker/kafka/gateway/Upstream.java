@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /// A connection to another node for one client's requests. They are answered in their order.
@@ -41,7 +42,7 @@ final class Upstream implements AutoCloseable {
     private boolean isConnected;
     private boolean isClosed;
 
-    private record Open(Question question, Consumer<Reply> then) {}
+    private record Open(Question question, IntPredicate reserve, Consumer<Reply> then) {}
 
     /// @param leases for responses with records; `null` if no fetch is sent
     Upstream(
@@ -59,7 +60,9 @@ final class Upstream implements AutoCloseable {
                                     @Override
                                     protected void initChannel(Channel made) {
                                         made.pipeline()
-                                                .addLast(new ResponseReader(leases))
+                                                .addLast(
+                                                        new ResponseReader(
+                                                                leases, Upstream.this::reserve))
                                                 .addLast(new Answers());
                                     }
                                 })
@@ -72,8 +75,19 @@ final class Upstream implements AutoCloseable {
         return isClosed;
     }
 
+    private boolean reserve(int responseBytes) {
+        var asked = open.peek();
+        return asked != null && asked.reserve.test(responseBytes);
+    }
+
+    /// Sends a fetch request, whose response is counted by the connection's leases.
     void ask(Question question, Consumer<Reply> then) {
-        var asked = new Open(question, then);
+        ask(question, _ -> true, then);
+    }
+
+    /// @param reserve counts the response by its length; the request is lost if that returns false
+    void ask(Question question, IntPredicate reserve, Consumer<Reply> then) {
+        var asked = new Open(question, reserve, then);
         if (isClosed) {
             then.accept(new Reply.Lost(false));
         } else if (isConnected) {

@@ -47,6 +47,7 @@ public final class ConsumerGroupDescribeHandler
     public void handle(ConsumerGroupDescribeRequestData request, Call call) {
         var _ =
                 Several.ask(
+                                call,
                                 request.groupIds(),
                                 name ->
                                         groups.describe(name, call.caller())

@@ -24,6 +24,7 @@ public final class DeleteGroupsHandler implements Handler<DeleteGroupsRequestDat
     public void handle(DeleteGroupsRequestData request, Call call) {
         var _ =
                 Several.ask(
+                                call,
                                 new LinkedHashSet<>(request.groupsNames()),
                                 name ->
                                         groups.delete(name, call.caller())

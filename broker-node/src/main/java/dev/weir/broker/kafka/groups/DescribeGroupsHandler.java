@@ -36,6 +36,7 @@ public final class DescribeGroupsHandler implements Handler<DescribeGroupsReques
     public void handle(DescribeGroupsRequestData request, Call call) {
         var _ =
                 Several.ask(
+                                call,
                                 request.groups(),
                                 name ->
                                         groups.describe(name, call.caller())

@@ -35,7 +35,7 @@ public final class FindCoordinatorHandler implements Handler<FindCoordinatorRequ
         boolean isOne = call.version() < FIRST_WITH_SEVERAL;
         var keys = isOne ? List.of(request.key()) : request.coordinatorKeys();
         var _ =
-                Several.ask(keys, key -> find(key, request.keyType(), call), this::refused)
+                Several.ask(call, keys, key -> find(key, request.keyType(), call), this::refused)
                         .thenAccept(
                                 found ->
                                         call.answer(isOne ? single(found.getFirst()) : all(found)));

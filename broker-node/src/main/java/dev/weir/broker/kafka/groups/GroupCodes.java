@@ -23,7 +23,7 @@ final class GroupCodes {
             case OLD_GENERATION -> Errors.ILLEGAL_GENERATION;
             case REBALANCING -> Errors.REBALANCE_IN_PROGRESS;
             case NO_COMMON_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
-            case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
+            case GROUP_FULL, COORDINATOR_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case MEMBER_EPOCH_REQUIRED -> Errors.UNSUPPORTED_VERSION;
             case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;

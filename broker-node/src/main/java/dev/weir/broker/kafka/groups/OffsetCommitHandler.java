@@ -117,6 +117,9 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
     }
 
     private static Errors code(ClassicRefusal why, short version) {
+        if (why == ClassicRefusal.COORDINATOR_FULL) {
+            return Errors.INVALID_COMMIT_OFFSET_SIZE;
+        }
         return why == ClassicRefusal.UNKNOWN_GROUP && version < FIRST_WITH_GROUP_NOT_FOUND
                 ? Errors.ILLEGAL_GENERATION
                 : GroupCodes.of(why);

@@ -56,6 +56,7 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
         var asked = isOne ? List.of(group(request)) : request.groups();
         var _ =
                 Several.ask(
+                                call,
                                 asked,
                                 group ->
                                         checkMember(group, call)

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.groups;
 
+import dev.weir.broker.kafka.Call;
+import dev.weir.broker.kafka.ResponseParts;
+
 import org.apache.kafka.common.protocol.Errors;
 
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,22 +20,24 @@ final class Several {
 
     private Several() {}
 
-    /// Asks for each, and goes on with all answers in the same order.
+    /// Asks for each, and goes on with all answers in the same order. Equal elements are asked once
+    /// and share their answer. See [ResponseParts#collect] for answers that do not fit.
     ///
     /// @param question may throw what the room refuses
     /// @param refused what stands for an answer that there is none of
     static <Q, A> CompletionStage<List<A>> ask(
+            Call call,
             Collection<Q> all,
             Function<Q, CompletionStage<A>> question,
             BiFunction<Q, Errors, A> refused) {
-        var answers = new ArrayList<CompletableFuture<A>>();
-        for (var each : all) {
-            answers.add(
-                    one(() -> question.apply(each))
-                            .exceptionally(failure -> refused.apply(each, GroupCodes.of(failure))));
-        }
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                .thenApply(_ -> answers.stream().map(CompletableFuture::join).toList());
+        var answers = new HashMap<Q, CompletableFuture<A>>();
+        Function<Q, CompletableFuture<A>> answer =
+                each ->
+                        one(() -> question.apply(each))
+                                .exceptionally(
+                                        failure -> refused.apply(each, GroupCodes.of(failure)));
+        return ResponseParts.<Q, A>collect(
+                call, all, each -> answers.computeIfAbsent(each, answer));
     }
 
     /// A question whose refusal always comes with its answer, never as an exception.

@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.DescribeProducersResponseData.TopicRespon
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
@@ -39,14 +40,23 @@ public final class DescribeProducersHandler implements Handler<DescribeProducers
             var told = new TopicResponse().setName(topic.name());
             response.topics().add(told);
             for (int partition : topic.partitionIndexes()) {
+                if (!call.tryReserve(0)) {
+                    return;
+                }
                 var place = new PartitionResponse().setPartitionIndex(partition);
                 told.partitions().add(place);
-                open.add(answer(topic.name(), place, call));
+                open.add(answer(topic.name(), place, call).thenRun(() -> reserve(place, call)));
             }
         }
         var _ =
                 CompletableFuture.allOf(open.toArray(CompletableFuture[]::new))
                         .thenRun(() -> call.answer(response));
+    }
+
+    private static void reserve(PartitionResponse place, Call call) {
+        if (!call.tryReserve(place)) {
+            place.setActiveProducers(List.of());
+        }
     }
 
     private CompletableFuture<?> answer(String name, PartitionResponse place, Call call) {

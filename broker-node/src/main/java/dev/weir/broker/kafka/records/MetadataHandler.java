@@ -104,12 +104,16 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
         if (asked == null || (asked.isEmpty() && call.version() == 0)) {
             image.topics().all().stream()
                     .filter(topic -> access.mayDescribeTopic(call.caller(), topic.name()))
-                    .forEach(topic -> answer.topics().add(known(topic)));
+                    .map(this::known)
+                    .takeWhile(call::tryReserve)
+                    .forEach(answer.topics()::add);
         } else {
             // Each once: a name of three letters may stand for thousands of partitions.
             asked.stream()
                     .distinct()
-                    .forEach(topic -> answer.topics().add(topic(image, topic, call)));
+                    .map(topic -> topic(image, topic, call))
+                    .takeWhile(call::tryReserve)
+                    .forEach(answer.topics()::add);
         }
         addAuthorizedOperations(request, answer, call);
         call.answer(answer);

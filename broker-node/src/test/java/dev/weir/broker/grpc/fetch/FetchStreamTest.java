@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 class FetchStreamTest {
 
@@ -188,6 +189,29 @@ class FetchStreamTest {
 
         assertThat(stream.next().hasError()).isFalse();
         stream.complete();
+    }
+
+    @Test
+    void refusesSubscriptionsAboveTheLimitOfTheNodeUntilOthersEnd() {
+        var topic = client.createTopic("node-limit", 1);
+        var large = subscribe(1, topic, earliest()).toBuilder();
+        large.getSubscribeBuilder().setRack("r".repeat(4_000_000));
+        var request = large.build();
+        // The limit is a tenth of the heap, and each of these counts as 8 MB.
+        long streamsMax = Runtime.getRuntime().maxMemory() / 10 / 8_000_000 + 1;
+        var streams = Stream.generate(() -> open()).limit(streamsMax).toList();
+
+        FetchResponse last = null;
+        for (var stream : streams) {
+            stream.send(request);
+            last = stream.next();
+        }
+        assertRefused(last, 1, ErrorReason.SUBSCRIPTION_LIMIT);
+
+        var first = streams.getFirst();
+        first.send(request);
+        assertThat(first.next().hasError()).isFalse();
+        streams.forEach(stream -> stream.complete());
     }
 
     @Test

@@ -154,7 +154,8 @@ final class ConsumerGroup {
         turn.say(new GroupEffect.CallAnswered(parted.call(), Optional.empty()));
     }
 
-    private Optional<MemberState> member(long stream) {
+    /// The member that a stream belongs to.
+    Optional<MemberState> member(long stream) {
         return presences.memberOf(stream).flatMap(contents::member);
     }
 

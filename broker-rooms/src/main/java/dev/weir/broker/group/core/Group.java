@@ -11,6 +11,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,22 +35,39 @@ final class Group {
     private final GroupContents contents = new GroupContents();
     private final ConsumerGroup consumers;
     private final ClassicGroup classic;
+    private final GroupFootprint footprint;
+
+    /// Reads that wait for [#settle], where they share one copy of the group.
+    private final List<Long> describeCalls = new ArrayList<>();
+
+    private final List<Long> offsetCalls = new ArrayList<>();
 
     /// When the last offset of a group that never had members was deleted: wall clock, or 0. As in
     /// Kafka, the group can be listed and deleted for a while. This is not persisted.
     private long offsetsDeletedAtMs;
 
     /// @param config supplies the group's current configuration
-    Group(String name, GroupSettings settings, Supplier<GroupConfig> config) {
+    Group(String name, GroupSettings settings, Supplier<GroupConfig> config, GroupMemory memory) {
         this.name = name;
         this.settings = settings;
         this.consumers = new ConsumerGroup(name, settings, config, contents);
         this.classic = new ClassicGroup(settings.classic());
+        this.footprint = new GroupFootprint(name, memory, contents, consumers, classic);
     }
 
     /// Whether there is nothing to remember.
     boolean isVoid() {
         return contents.isVoid() && classic.isVoid() && offsetsDeletedAtMs == 0;
+    }
+
+    /// Whether the records replayed so far have left nothing at all.
+    boolean isBlank() {
+        return isVoid() && contents.heapBytes() == 0;
+    }
+
+    /// Stops counting the group's memory.
+    void release() {
+        footprint.release();
     }
 
     /// A record of an earlier coordinator.
@@ -68,6 +86,7 @@ final class Group {
     void begin(GroupTime time) {
         consumers.begin(time);
         classic.begin(time.nowMs());
+        footprint.update(isVoid());
     }
 
     /// Reacts to an event. [#settle] has to follow, once for any number of them.
@@ -76,6 +95,10 @@ final class Group {
     void on(GroupEvent event, GroupTime time, ClusterImage image, GroupTurn turn) {
         if (dependsOnMembership(event) && deadlineMs() <= time.nowMs()) {
             expire(time, turn);
+        }
+        if (!footprint.admits(event, image)) {
+            refuseForMemory(event, time, turn);
+            return;
         }
         var before = membership();
         switch (event) {
@@ -98,12 +121,44 @@ final class Group {
                     offsetsDeletedAtMs = time.wallMs();
                 }
             }
-            case GroupEvent.OffsetsAsked(long call) ->
-                    turn.say(new GroupEffect.OffsetsShown(call, new TreeMap<>(contents.offsets())));
-            case GroupEvent.Asked(long call) -> show(call, image, turn);
+            case GroupEvent.OffsetsAsked(long call) -> offsetCalls.add(call);
+            case GroupEvent.Asked(long call) -> describeCalls.add(call);
             case GroupEvent.Deleted(long call) -> delete(call, turn);
         }
         rest(before, time, turn);
+        if (isVoid()) {
+            answerReads(image, turn);
+        }
+        footprint.update(isVoid());
+    }
+
+    private void refuseForMemory(GroupEvent event, GroupTime time, GroupTurn turn) {
+        var full = Optional.of(GroupRefusal.COORDINATOR_FULL);
+        switch (event) {
+            case GroupEvent.Joined joined -> endStream(joined.stream(), time, turn);
+            case GroupEvent.Committed commit -> endStream(commit.stream(), time, turn);
+            case GroupEvent.Beat beat -> answer(beat.call(), full, turn);
+            case GroupEvent.OffsetsSet set -> answer(set.call(), full, turn);
+            case GroupEvent.Progressed commit ->
+                    answer(
+                            commit.call(),
+                            Optional.of(ClassicRefusal.COORDINATOR_FULL),
+                            List.of(),
+                            turn);
+            case GroupEvent.Classic(var asked) ->
+                    turn.say(
+                            new GroupEffect.ClassicAnswered(
+                                    asked.call(),
+                                    new ClassicAnswer.Refused(ClassicRefusal.COORDINATOR_FULL)));
+            default ->
+                    throw new IllegalStateException(
+                            "an event that needs no memory was refused: " + event);
+        }
+    }
+
+    private void endStream(long stream, GroupTime time, GroupTurn turn) {
+        turn.say(new GroupEffect.StreamEnded(stream, GroupRefusal.COORDINATOR_FULL));
+        consumers.on(new GroupEvent.Disconnected(stream), time, turn);
     }
 
     /// Returns whether an event from outside the group must not see a member whose session has
@@ -229,12 +284,20 @@ final class Group {
                 || classic.snapshot().mayRead(topic.orElse(""));
     }
 
-    private void show(long call, ClusterImage image, GroupTurn turn) {
-        if (isVoid()) {
-            answer(call, Optional.of(GroupRefusal.UNKNOWN_GROUP), turn);
-        } else {
-            turn.say(new GroupEffect.Shown(call, snapshot(image)));
+    private void answerReads(ClusterImage image, GroupTurn turn) {
+        if (!offsetCalls.isEmpty()) {
+            var offsets = Collections.unmodifiableSortedMap(new TreeMap<>(contents.offsets()));
+            offsetCalls.forEach(call -> turn.say(new GroupEffect.OffsetsShown(call, offsets)));
+            offsetCalls.clear();
         }
+        if (isVoid()) {
+            describeCalls.forEach(
+                    call -> answer(call, Optional.of(GroupRefusal.UNKNOWN_GROUP), turn));
+        } else if (!describeCalls.isEmpty()) {
+            var snapshot = snapshot(image);
+            describeCalls.forEach(call -> turn.say(new GroupEffect.Shown(call, snapshot)));
+        }
+        describeCalls.clear();
     }
 
     /// The group as it is now.
@@ -353,5 +416,7 @@ final class Group {
     ///   is deleted
     void settle(ClusterImage image, GroupTime time, GroupTurn turn) {
         consumers.settle(image, time, turn);
+        answerReads(image, turn);
+        footprint.update(isVoid());
     }
 }

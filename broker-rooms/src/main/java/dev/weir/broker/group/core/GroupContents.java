@@ -25,6 +25,7 @@ public final class GroupContents {
     private final Map<Wish, FirstSight> sights = new HashMap<>();
     private final Map<TopicPartition, String> owners = new HashMap<>();
     private long emptySinceMs;
+    private long heapBytes;
 
     /// Takes a record of an earlier coordinator in. In a compacted log owners show only at its end:
     /// [#index] has to follow.
@@ -52,6 +53,7 @@ public final class GroupContents {
         switch (record) {
             case GroupRecord.MemberSaved(_, var member) -> {
                 var before = members.put(member.memberId(), member);
+                heapBytes += HeapSizes.ofMember(member) - HeapSizes.ofMember(before);
                 if (before != null) {
                     onGone.accept(before);
                 }
@@ -59,15 +61,21 @@ public final class GroupContents {
             }
             case GroupRecord.MemberRemoved(_, var memberId) -> {
                 var before = members.remove(memberId);
+                heapBytes -= HeapSizes.ofMember(before);
                 if (before != null) {
                     onGone.accept(before);
                 }
             }
             case GroupRecord.OffsetSaved(_, var partition, var offset) ->
-                    offsets.put(partition, offset);
-            case GroupRecord.OffsetRemoved(_, var partition) -> offsets.remove(partition);
-            case GroupRecord.TopicSeen(_, var wish, var sight) -> sights.put(wish, sight);
-            case GroupRecord.SightRemoved(_, var wish) -> sights.remove(wish);
+                    heapBytes +=
+                            HeapSizes.ofOffset(offset)
+                                    - HeapSizes.ofOffset(offsets.put(partition, offset));
+            case GroupRecord.OffsetRemoved(_, var partition) ->
+                    heapBytes -= HeapSizes.ofOffset(offsets.remove(partition));
+            case GroupRecord.TopicSeen(_, var wish, var sight) ->
+                    heapBytes += sights.put(wish, sight) == null ? HeapSizes.ofSight(wish) : 0;
+            case GroupRecord.SightRemoved(_, var wish) ->
+                    heapBytes -= sights.remove(wish) == null ? 0 : HeapSizes.ofSight(wish);
             case GroupRecord.ClassicMemberSaved _,
                     GroupRecord.ClassicMemberRemoved _,
                     GroupRecord.GenerationSaved _,
@@ -96,6 +104,16 @@ public final class GroupContents {
 
     private void release(MemberState member) {
         owners.keySet().removeAll(member.grants().keySet());
+    }
+
+    /// The estimated heap of the members, offsets and first sights, in bytes.
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /// The number of partitions that members own.
+    int ownedCount() {
+        return owners.size();
     }
 
     /// The members, by id.

@@ -15,6 +15,8 @@ public enum GroupRefusal {
     INSTANCE_ID_IN_USE,
     /// The group has as many members as it may.
     GROUP_FULL,
+    /// The node's memory for groups is used up.
+    COORDINATOR_FULL,
     /// Members own what was to be changed or forgotten.
     GROUP_NOT_EMPTY,
     /// The group has members that share work by themselves.

@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
 public final class GroupShard {
 
     private final GroupSettings settings;
+    private final GroupMemory memory;
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private ClusterImage image = ClusterImage.EMPTY;
     private ConfigsImage configs = ConfigsImage.EMPTY;
@@ -56,14 +57,31 @@ public final class GroupShard {
         public static final Output NONE = new Output(List.of(), List.of());
     }
 
-    /// @param settings times and bounds
+    /// Creates a shard without a memory limit.
     public GroupShard(GroupSettings settings) {
+        this(settings, new GroupMemory(Long.MAX_VALUE));
+    }
+
+    /// @param settings times and bounds
+    /// @param memory shared by the shards of a node
+    public GroupShard(GroupSettings settings, GroupMemory memory) {
+        this.memory = memory;
         this.settings = settings;
     }
 
     /// A record of the log, in its order.
     public void replay(GroupRecord record) {
-        group(record.group()).replay(record);
+        var group = group(record.group());
+        group.replay(record);
+        if (group.isBlank()) {
+            // The log may hold any number of deleted groups until it is compacted.
+            groups.remove(record.group());
+        }
+    }
+
+    /// Releases the memory of all groups. The shard must not be used afterwards.
+    public void close() {
+        groups.values().forEach(Group::release);
     }
 
     /// The whole log is replayed: begins to coordinate.
@@ -83,8 +101,14 @@ public final class GroupShard {
 
     /// Something happened to a group.
     public Output on(String name, GroupEvent event, GroupTime time) {
-        group(name).on(event, time, image, next);
-        unsettled.add(name);
+        boolean isNew = !groups.containsKey(name);
+        var group = group(name);
+        group.on(event, time, image, next);
+        if (isNew && group.isBlank()) {
+            groups.remove(name);
+        } else {
+            unsettled.add(name);
+        }
         return flow(time);
     }
 
@@ -136,7 +160,12 @@ public final class GroupShard {
     private Group group(String name) {
         return groups.computeIfAbsent(
                 name,
-                _ -> new Group(name, settings, () -> GroupConfig.of(name, configs, settings)));
+                _ ->
+                        new Group(
+                                name,
+                                settings,
+                                () -> GroupConfig.of(name, configs, settings),
+                                memory));
     }
 
     private Output flow(GroupTime time) {

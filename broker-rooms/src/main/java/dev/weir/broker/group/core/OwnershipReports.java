@@ -3,8 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.metadata.name.TopicPartition;
 
-import org.jspecify.annotations.Nullable;
-
+import java.util.OptionalLong;
 import java.util.Set;
 
 /// Tracks which partitions one heartbeat member last reported as owned.
@@ -18,14 +17,16 @@ import java.util.Set;
 final class OwnershipReports {
     private static final long NONE = -1;
 
-    private @Nullable Set<TopicPartition> owned;
+    /// A digest of the last report, whose size the client chooses; empty if there was none.
+    private OptionalLong owned = OptionalLong.empty();
+
     private long reportEpoch = NONE;
     private long requestedEpoch = NONE;
     private long postponedUntilMs = Presence.NEVER;
 
     /// Records the owned partitions of a heartbeat with the given member epoch.
     void reported(long epoch, Set<TopicPartition> partitions) {
-        owned = partitions;
+        owned = digest(partitions);
         reportEpoch = epoch;
         postponedUntilMs = Presence.NEVER;
     }
@@ -40,7 +41,7 @@ final class OwnershipReports {
         boolean isAmbiguous =
                 reportEpoch < current.epoch()
                         && next.isLettingGo()
-                        && next.assigned().equals(owned);
+                        && digest(next.assigned()).equals(owned);
         postponedUntilMs = isAmbiguous ? Math.min(postponedUntilMs, limitMs) : Presence.NEVER;
         return isAmbiguous && nowMs < postponedUntilMs;
     }
@@ -51,10 +52,31 @@ final class OwnershipReports {
         boolean isNeeded =
                 member.isLettingGo()
                         && requestedEpoch != member.epoch()
-                        && (owned == null || owned.equals(member.assigned()));
+                        && (owned.isEmpty() || owned.equals(digest(member.assigned())));
         if (isNeeded) {
             requestedEpoch = member.epoch();
         }
         return isNeeded;
+    }
+
+    /// Returns a 64-bit hash that does not depend on the order of the partitions.
+    private static OptionalLong digest(Set<TopicPartition> partitions) {
+        long sum = 0;
+        for (var partition : partitions) {
+            var id = partition.topicId();
+            sum +=
+                    mix(
+                            mix(mix(id.getMostSignificantBits()) + id.getLeastSignificantBits())
+                                    + partition.partition());
+        }
+        return OptionalLong.of(sum);
+    }
+
+    /// The output function of SplitMix64.
+    private static long mix(long value) {
+        long bits = value + 0x9e3779b97f4a7c15L;
+        bits = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
+        bits = (bits ^ (bits >>> 27)) * 0x94d049bb133111ebL;
+        return bits ^ (bits >>> 31);
     }
 }

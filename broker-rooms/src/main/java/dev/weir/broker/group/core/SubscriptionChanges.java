@@ -23,6 +23,11 @@ public record SubscriptionChanges(
         return on(NOTHING);
     }
 
+    /// Whether the subscription stays as it is.
+    boolean isEmpty() {
+        return topics.isEmpty() && pattern.isEmpty() && assignor.isEmpty() && rack.isEmpty();
+    }
+
     GroupSubscription on(GroupSubscription before) {
         return new GroupSubscription(
                 topics.orElse(before.topics()),

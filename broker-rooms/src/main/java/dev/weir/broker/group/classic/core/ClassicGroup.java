@@ -90,6 +90,41 @@ public final class ClassicGroup {
                 seats.all().stream().map(assembly::seen).toList());
     }
 
+    /// The estimated heap of the members and the generation, in bytes.
+    public long heapBytes() {
+        return seats.heapBytes()
+                + (long) openIds.size() * ClassicHeapSizes.PENDING_ID_BYTES
+                + ClassicHeapSizes.ofText(assembly.protocolType())
+                + ClassicHeapSizes.ofText(assembly.generation().protocol());
+    }
+
+    /// Estimates by how many bytes a join increases [#heapBytes].
+    public long growthBytes(ClassicEvent.Joined joined) {
+        var member = joined.member();
+        var before =
+                member.memberId().isEmpty()
+                        ? seats.holder(member.instanceId())
+                        : seats.find(member.memberId());
+        return ClassicHeapSizes.ofJoin(member)
+                - (before == null ? 0 : ClassicHeapSizes.ofJoin(before.member()))
+                + ClassicHeapSizes.ofText(joined.protocolType())
+                - ClassicHeapSizes.ofText(assembly.protocolType());
+    }
+
+    /// Estimates by how many bytes a leader's assignments increase [#heapBytes].
+    public long growthBytes(ClassicEvent.Synced synced) {
+        long bytes = 0;
+        for (var assignment : synced.assignments().entrySet()) {
+            var seat = seats.find(assignment.getKey());
+            if (seat != null) {
+                bytes +=
+                        ClassicHeapSizes.ofAssignment(assignment.getValue())
+                                - ClassicHeapSizes.ofAssignment(seat.member().assignment());
+            }
+        }
+        return bytes;
+    }
+
     /// Reacts to a question.
     ///
     /// @param nowMs monotonic

@@ -15,6 +15,8 @@ public enum ClassicRefusal {
     NO_COMMON_PROTOCOL,
     /// The group has as many members, or as much data of them, as it may.
     GROUP_FULL,
+    /// The node's memory for groups is used up.
+    COORDINATOR_FULL,
     /// What it says about itself, or the share of a member, is larger than what can be written
     /// down.
     TOO_LARGE,

@@ -60,6 +60,33 @@ public final class ConsumerWork {
         }
     }
 
+    /// The number of topics that [#topics] may return, without reading their names.
+    static int topicCount(Opaque metadata) {
+        if (metadata.length() < Short.BYTES + Integer.BYTES) {
+            return 0;
+        }
+        int count = metadata.buffer().getInt(Short.BYTES);
+        return count >= 0 && count <= metadata.length() / Short.BYTES ? count : 0;
+    }
+
+    /// The number of topics and partitions that [#partitions] may return.
+    static int entryCount(Opaque assignment) {
+        try {
+            var bytes = assignment.buffer();
+            bytes.getShort();
+            int entries = 0;
+            for (int left = count(bytes, Short.BYTES); left > 0; left--) {
+                var _ = name(bytes);
+                int partitions = count(bytes, Integer.BYTES);
+                bytes.position(bytes.position() + partitions * Integer.BYTES);
+                entries += 1 + partitions;
+            }
+            return entries;
+        } catch (BufferUnderflowException _) {
+            return 0;
+        }
+    }
+
     /// @throws BufferUnderflowException there cannot be so many
     private static int count(ByteBuffer bytes, int elementBytes) {
         int count = bytes.getInt();

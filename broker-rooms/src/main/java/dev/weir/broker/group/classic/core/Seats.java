@@ -17,6 +17,7 @@ final class Seats {
     private final Map<String, Seat> byId = new LinkedHashMap<>();
     private final Map<String, String> idByInstance = new HashMap<>();
     private long bytes;
+    private long heapBytes;
 
     void add(Seat seat) {
         var member = seat.member();
@@ -25,6 +26,7 @@ final class Seats {
             idByInstance.put(member.instanceId(), member.memberId());
         }
         bytes += member.bytes();
+        heapBytes += ClassicHeapSizes.ofMember(member);
     }
 
     void remove(String memberId) {
@@ -32,6 +34,7 @@ final class Seats {
         if (seat != null) {
             idByInstance.remove(seat.member().instanceId(), memberId);
             bytes -= seat.member().bytes();
+            heapBytes -= ClassicHeapSizes.ofMember(seat.member());
         }
     }
 
@@ -40,6 +43,7 @@ final class Seats {
         boolean isSameId = seat.member().memberId().equals(next.memberId());
         if (isSameId) {
             bytes += next.bytes() - seat.member().bytes();
+            heapBytes += ClassicHeapSizes.ofMember(next) - ClassicHeapSizes.ofMember(seat.member());
             seat.become(next);
         } else {
             remove(seat.member().memberId());
@@ -86,6 +90,11 @@ final class Seats {
     /// What members say about themselves and have to do, together.
     long bytes() {
         return bytes;
+    }
+
+    /// The estimated heap of all members, in bytes.
+    long heapBytes() {
+        return heapBytes;
     }
 
     /// The longest that a member may take to come back for the next generation.

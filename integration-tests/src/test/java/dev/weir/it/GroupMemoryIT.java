@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+
+/// A client that creates consumer groups without end, on a node with a heap of 256 MB.
+@Tag("long")
+class GroupMemoryIT {
+
+    private static final String TOPIC = "orders";
+    private static final String FIRST_GROUP = "billing";
+    private static final int CONNECTIONS = 32;
+
+    @Test
+    void refusesNewGroupsAtTheLimitAndRestartsWithThoseItAccepted(@TempDir Path directory)
+            throws Exception {
+        var smallHeap =
+                new Cluster.Here() {
+                    @Override
+                    public List<String> prefix(int node) {
+                        return List.of("env", "WEIR_HEAP=256m");
+                    }
+                };
+        try (var cluster = Cluster.start(directory, 1, smallHeap);
+                var admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
+                var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            var offsets = Map.of(new TopicPartition(TOPIC, 0), new OffsetAndMetadata(1));
+            admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1))).all().get();
+            admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
+            assertThat(admin.listGroups().all().get()).hasSize(1);
+
+            Callable<Integer> client = () -> createGroupsUntilRefused(cluster.node(1));
+            int groups = 1;
+            for (var created : threads.invokeAll(Collections.nCopies(CONNECTIONS, client))) {
+                groups += created.get();
+            }
+            assertThat(groups).isBetween(15_000, 20_000);
+
+            cluster.node(1).terminate();
+            cluster.restart(1);
+
+            admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
+            assertThat(admin.listGroups().all().get().size()).isEqualTo(groups);
+            assertThat(createGroupsUntilRefused(cluster.node(1))).isZero();
+        }
+    }
+
+    private static int createGroupsUntilRefused(ClusterNode node) throws IOException {
+        var topic =
+                new OffsetCommitRequestTopic()
+                        .setName(TOPIC)
+                        .setPartitions(List.of(new OffsetCommitRequestPartition()));
+        try (var socket = new KafkaSocket(node, ApiKeys.OFFSET_COMMIT, 8)) {
+            for (int created = 0; ; created++) {
+                socket.send(
+                        new OffsetCommitRequestData()
+                                .setGroupId(UUID.randomUUID().toString())
+                                .setTopics(List.of(topic)));
+                var result = socket.receive(OffsetCommitResponseData.class).topics().getFirst();
+                var error = Errors.forCode(result.partitions().getFirst().errorCode());
+                if (error != Errors.NONE) {
+                    assertThat(error).isEqualTo(Errors.INVALID_COMMIT_OFFSET_SIZE);
+                    return created;
+                }
+            }
+        }
+    }
+}
