@@ -67,12 +67,14 @@ final class RestingPartition implements Partition {
     }
 
     /// Whether a partition has nothing to do before somebody calls: this node has its only copy,
-    /// and nobody waits to hear how far that reaches.
+    /// and nobody waits to hear how far that reaches. A log with `max.compaction.lag.ms` must be
+    /// open, because only open logs are checked for that deadline.
     static boolean mayRest(ReplicaChange.Assigned next, int nodeId) {
         var assignment = next.assignment();
         return assignment.replicaIds().equals(List.of(nodeId))
                 && assignment.isr().equals(List.of(nodeId))
-                && !assignment.fsyncUnproven();
+                && !assignment.fsyncUnproven()
+                && !next.logConfig().compaction().hasMaxLag();
     }
 
     /// What it is opened with.

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.PartitionId;
+import dev.weir.log.Retention;
 import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.compaction.Compaction;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.Partition;
@@ -41,6 +43,7 @@ class ManyPartitionsTest {
     private static final UUID TOPIC = new UUID(3, 3);
 
     @TempDir private Path temporary;
+    private LogConfig logConfig = LogConfig.DEFAULT;
 
     @BeforeEach
     void format() {
@@ -97,6 +100,25 @@ class ManyPartitionsTest {
         }
     }
 
+    @Test
+    void partitionWithMaxCompactionLagIsOpenedAtStartup() {
+        try (var directory = open(1)) {
+            produce(partition(directory, PARTITIONS - 1), "a").join();
+        }
+        logConfig =
+                new LogConfig(
+                        1 << 20,
+                        Long.MAX_VALUE,
+                        4 << 10,
+                        true,
+                        Retention.FOREVER,
+                        new Compaction(true, 0, 0, 60_000));
+
+        try (var directory = open(2)) {
+            assertThat(partition(directory, PARTITIONS - 1).isResting()).isFalse();
+        }
+    }
+
     private record AcceptedAt(long offset) implements java.util.function.Predicate<ProduceOutcome> {
 
         @Override
@@ -127,7 +149,7 @@ class ManyPartitionsTest {
         return directory;
     }
 
-    private static ReplicaChange assigned(int partition, int epoch) {
+    private ReplicaChange assigned(int partition, int epoch) {
         return new ReplicaChange.Assigned(
                 new PartitionId(TOPIC, partition),
                 new Assignment(
@@ -140,7 +162,7 @@ class ManyPartitionsTest {
                         false,
                         Deletion.NONE),
                 PartitionConfig.DEFAULT,
-                LogConfig.DEFAULT);
+                logConfig);
     }
 
     private static Partition partition(DataDirectory directory, int partition) {
