@@ -314,8 +314,8 @@ public final class BatchValidator {
             return new BatchCheck.MissingKeys(keylessCount, List.copyOf(keyless));
         }
         // Only a copy keeps a log append time. Any other batch may have one from an earlier
-        // attempt:
-        // a leader stamps in place, and the same bytes are forwarded again if it loses leadership.
+        // attempt: a leader stamps in place, and the same bytes are forwarded again if it loses
+        // leadership.
         boolean isWrong =
                 batch.timestampType() == TimestampType.CREATE_TIME
                         ? maxTimestampMs != batch.maxTimestampMs()

@@ -28,7 +28,7 @@ public final class RecordFilter {
     /// Allows any regular expression of up to about 90 instructions on a record of 1 MiB.
     public static final long RECORD_STEPS_MAX = 100_000_000;
 
-    /// In UTF-16 code units.
+    /// The maximum length of a filter, in UTF-16 code units.
     private static final int LENGTH_MAX = 4_096;
 
     private static final int WORDS_MAX = 100;

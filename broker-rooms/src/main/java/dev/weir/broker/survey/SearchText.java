@@ -9,7 +9,8 @@ import java.util.Locale;
 /// Validates the text by which topics, groups or metadata changes are searched. Stateless.
 final class SearchText {
 
-    /// In UTF-16 code units; longer than any name. Lower-casing some letters takes quadratic time.
+    /// The maximum length in UTF-16 code units, which no name exceeds. There is a limit because
+    /// lower-casing some letters takes quadratic time.
     private static final int LENGTH_MAX = 1_024;
 
     private SearchText() {}

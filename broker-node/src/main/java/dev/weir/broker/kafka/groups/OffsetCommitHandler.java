@@ -48,7 +48,6 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
         var wanted = new ArrayList<GroupAdmin.OffsetToSet>();
         for (var topic : request.topics()) {
             for (var partition : topic.partitions()) {
-
                 wanted.add(
                         new GroupAdmin.OffsetToSet(
                                 key(topic, partition, isById), offset(partition, nowMs)));

@@ -80,8 +80,7 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
         if (asked.memberId() == null && asked.memberEpoch() < 0) {
             return CompletableFuture.completedStage(Errors.NONE);
         }
-        // If the group cannot be described, fetching its offsets reports the reason, if there is
-        // one.
+        // If the group cannot be described, the offset fetch that follows reports any error.
         return groups.describe(asked.groupId(), call.caller())
                 .thenApply(group -> checkMember(asked, group))
                 .exceptionally(_ -> Errors.NONE);

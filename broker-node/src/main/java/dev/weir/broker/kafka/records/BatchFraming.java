@@ -14,8 +14,6 @@ import java.nio.ByteBuffer;
 /// partition validates the batch's contents afterwards. Stateless.
 final class BatchFraming {
 
-    private static final int LENGTH_AT = 8;
-
     /// The size of the smallest message of any format, after the length prefix.
     private static final int MESSAGE_BYTES_MIN = 14;
 
@@ -29,7 +27,7 @@ final class BatchFraming {
         if (records.limit() <= RecordBatchFormat.MAGIC_AT) {
             return Errors.INVALID_RECORD;
         }
-        int length = records.getInt(LENGTH_AT);
+        int length = records.getInt(RecordBatchFormat.BATCH_LENGTH_AT);
         byte magic = records.get(RecordBatchFormat.MAGIC_AT);
         if (length < MESSAGE_BYTES_MIN || magic < 0 || magic > RecordBatchFormat.MAGIC) {
             return Errors.CORRUPT_MESSAGE;

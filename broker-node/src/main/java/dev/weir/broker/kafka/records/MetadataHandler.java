@@ -151,7 +151,6 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
         } catch (ApiException e) {
             // A request by id carries the default name "". Echoing it would make the Java client
             // take "" for the name of the topic.
-
             return new MetadataResponseTopic()
                     .setErrorCode(KafkaErrors.of(e.error().reason()).code())
                     .setName(isById || name == null ? null : name)

@@ -47,7 +47,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class ProduceHandler implements Handler<ProduceRequestData> {
 
     /// The first version that names the leader in an error response.
-
     private static final int LEADER_HINT_VERSION = 10;
 
     /// Limits the record errors of one response, each of which is larger than a small record.

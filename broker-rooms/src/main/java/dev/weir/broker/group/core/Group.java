@@ -170,7 +170,7 @@ final class Group {
                 || (event instanceof GroupEvent.Progressed commit && commit.who().generation() < 0);
     }
 
-    /// What kind of members a group has.
+    /// The protocol that a group's members use.
     private enum Membership {
         NONE,
         STREAMS,

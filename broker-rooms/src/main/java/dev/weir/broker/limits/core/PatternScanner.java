@@ -10,13 +10,14 @@ import java.util.ArrayDeque;
 /// RE2/J's parser does, before it expands anything.
 final class PatternScanner {
 
-    /// In UTF-16 code units.
+    /// The maximum length of a pattern, in UTF-16 code units.
     static final int LENGTH_MAX = 4_096;
 
-    /// Of nested groups.
+    /// The maximum nesting depth of groups.
     static final int DEPTH_MAX = 100;
 
-    /// A character or character class counts 1, any other instruction [#CONTROL].
+    /// The maximum program size. A character or character class counts 1, and any other
+    /// instruction counts [#CONTROL].
     static final int SIZE_MAX = 4_096;
 
     /// The weight of an instruction that consumes no input: a branch, capture or anchor. RE2/J
