@@ -3,7 +3,7 @@ package dev.weir.client;
 
 /// The value of a configuration key, and where it comes from.
 ///
-/// @param source `default`, `file`, `cluster`, `broker` or `topic`
+/// @param source `default`, `file`, `cluster`, `broker`, `topic` or `group`
 /// @param isDynamic whether it can be changed while nodes run
 /// @param isSensitive whether the key holds a secret; `value` is then always empty, and `source`
 ///   shows whether it is set

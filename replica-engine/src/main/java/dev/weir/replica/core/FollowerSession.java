@@ -36,7 +36,7 @@ final class FollowerSession {
 
     private long markMs;
 
-    /// The last time at which it reported progress on a large message.
+    /// The last time at which the follower reported progress on a large message.
     private long receivingMs;
 
     private long spokenToMs;

@@ -20,7 +20,7 @@ final class FollowerSide implements Side {
     /// How long the first answer to a session is waited for.
     static final long FIRST_ANSWER_MS = 500;
 
-    /// The limit to which that timeout doubles while responses arrive too late.
+    /// The limit to which [#FIRST_ANSWER_MS] doubles while responses arrive too late.
     static final long FIRST_ANSWER_MAX_MS = 32_000;
 
     /// How long a [ReplicaEvent.SlowTransfer] postpones that timeout. It spans the gap between the

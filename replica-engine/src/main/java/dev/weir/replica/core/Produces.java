@@ -10,6 +10,7 @@ import java.util.function.Function;
 /// Owned by the replica; not thread-safe.
 final class Produces {
 
+    /// The largest backward step of the clock that counts as reordering between request threads.
     private static final long REORDERING_MAX_MS = 1_000;
 
     private final ReplicaContext context;

@@ -13,7 +13,7 @@ final class LeaderEpochs {
 
     private LeaderEpochs() {}
 
-    /// @param epoch that the client knows; -1: it did not say
+    /// @param epoch the leader epoch that the client knows, or -1 if it sent none
     /// @param isFollowerWanted whether a replica that follows may answer
     /// @return `NONE` if this replica may answer
     static Errors check(Partition replica, int epoch, boolean isFollowerWanted) {

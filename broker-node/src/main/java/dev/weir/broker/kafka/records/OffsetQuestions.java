@@ -46,7 +46,7 @@ final class OffsetQuestions {
 
     /// Asks the replica here.
     ///
-    /// @param epoch leader epoch that the client knows; -1: it did not say
+    /// @param epoch the leader epoch that the client knows, or -1 if it sent none
     void ask(String name, int number, int epoch, OffsetQuestion question, Place place) {
         left.incrementAndGet();
         try {

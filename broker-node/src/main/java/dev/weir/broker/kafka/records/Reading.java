@@ -77,7 +77,7 @@ final class Reading {
         return offset;
     }
 
-    /// Leader epoch that the client knows; -1: it did not say.
+    /// The leader epoch that the client knows, or -1 if it sent none.
     int leaderEpoch() {
         return leaderEpoch;
     }

@@ -16,8 +16,8 @@ final class PatternScanner {
     /// The maximum nesting depth of groups.
     static final int DEPTH_MAX = 100;
 
-    /// The maximum program size. A character or character class counts 1, and any other
-    /// instruction counts [#CONTROL].
+    /// The maximum program size. A character or character class counts 1, and any other instruction
+    /// counts [#CONTROL].
     static final int SIZE_MAX = 4_096;
 
     /// The weight of an instruction that consumes no input: a branch, capture or anchor. RE2/J
