@@ -135,7 +135,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
             name = "quorum",
             description =
                     "Shows the voters and observers of the metadata quorum, and the last log index"
-                        + " that each has.",
+                            + " that each has.",
             footer = {"", "Examples:", "  weir cluster quorum"})
     static final class Quorum extends ClientCommand {
         @Override

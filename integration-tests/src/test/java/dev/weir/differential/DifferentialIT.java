@@ -75,7 +75,7 @@ class DifferentialIT {
             assertThat(run.report().failures())
                     .as(
                             "undocumented differences; examples are printed above, and"
-                                + " -Ddifferential.seed=SEED traces one")
+                                    + " -Ddifferential.seed=SEED traces one")
                     .isEmpty();
             if (count >= FULL_RUN_SEQUENCES) {
                 assertThat(notExercised(run)).as("API versions that no sequence used").isEmpty();

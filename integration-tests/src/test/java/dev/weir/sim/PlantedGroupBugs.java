@@ -64,10 +64,10 @@ final class PlantedGroupBugs {
                             "L",
                             "Reconciliation",
                             "var moved = member.client().isBeating() ?"
-                                + " Optional.<MemberState>empty() : moved(member);",
+                                    + " Optional.<MemberState>empty() : moved(member);",
                             // Uses up the request for a report, which would hide the stall.
                             "var moved = moved(member);"
-                                + " presence.reports().requestsReport(moved.orElse(member));"),
+                                    + " presence.reports().requestsReport(moved.orElse(member));"),
                     inGroup(
                             "a partition is released while a heartbeat member reports it",
                             "O",

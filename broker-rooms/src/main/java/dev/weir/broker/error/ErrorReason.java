@@ -233,7 +233,7 @@ public enum ErrorReason {
     GROUP_FULL(
             Retry.NO,
             "The group has as many members as it may, or its coordinator has no memory for more"
-                + " groups, members or offsets.",
+                    + " groups, members or offsets.",
             "Use fewer members, delete unused groups, or increase `WEIR_HEAP`."),
     GROUP_NOT_EMPTY(
             Retry.NO,

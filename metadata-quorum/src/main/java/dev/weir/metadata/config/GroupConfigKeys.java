@@ -28,7 +28,7 @@ public final class GroupConfigKeys {
                     1_800_000,
                     45_000,
                     "The time after which a member with `group.protocol=consumer` is removed if it"
-                        + " sends no heartbeat.");
+                            + " sends no heartbeat.");
 
     /// The heartbeat interval of members with `group.protocol=consumer`, in milliseconds.
     public static final ConfigKey HEARTBEAT_INTERVAL_MS =
@@ -38,7 +38,7 @@ public final class GroupConfigKeys {
                     60_000,
                     3_000,
                     "The heartbeat interval of members with `group.protocol=consumer`. It must be"
-                        + " less than the session timeout.");
+                            + " less than the session timeout.");
 
     /// The minimum time between two target assignments, in milliseconds.
     public static final ConfigKey ASSIGNMENT_INTERVAL_MS =

@@ -147,7 +147,7 @@ public final class RecordSetEncoder {
                                             + index
                                             + (batch.recordIndexes.isEmpty()
                                                     ? " alone does not; increase the topic's"
-                                                          + " max.message.bytes"
+                                                            + " max.message.bytes"
                                                     : " does not; send fewer at once"))
                             .with("limit", batchBytesMax)
                             .violating(
