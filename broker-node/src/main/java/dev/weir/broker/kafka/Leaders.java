@@ -45,9 +45,7 @@ public record Leaders(NodeView node, PartitionRegistry partitions) {
 
     /// Where a replica of this node begins; -1 if it has none.
     public long logStartOffset(TopicImage topic, int partition) {
-        if (partition < 0) {
-            return -1;
-        }
+
         return partitions
                 .find(new PartitionId(topic.topicId(), partition))
                 .map(replica -> replica.status().logStartOffset())

@@ -8,6 +8,7 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.Api;
 import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -44,6 +45,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Boundary cases of the requests for records. The expected values are Apache Kafka 4.3.1's.
 class KafkaRecordBoundariesTest {
@@ -110,6 +112,33 @@ class KafkaRecordBoundariesTest {
     }
 
     @Test
+    void produceChecksTheTimestampOfEveryRecordAndListsTheInvalidOnes() {
+        var limited = topic + "2";
+        try (var weir = WeirClient.connect("127.0.0.1:" + node.node().port())) {
+            weir.admin()
+                    .createTopic(
+                            new NewTopic(
+                                    limited,
+                                    1,
+                                    1,
+                                    Map.of("message.timestamp.before.max.ms", "3600000")),
+                            false);
+        }
+        long nowMs = System.currentTimeMillis();
+        var builder = new RecordBatchBuilder(Compression.GZIP, 1 << 20);
+        for (long timestampMs : new long[] {nowMs, nowMs - 7_200_000, nowMs}) {
+            assertThat(builder.tryAppend(timestampMs, null, new byte[1], List.of())).isTrue();
+        }
+
+        var result = produce(limited, 0, builder.build());
+
+        assertError(result.errorCode(), Errors.INVALID_TIMESTAMP);
+        assertThat(result.recordErrors())
+                .extracting(error -> error.batchIndex())
+                .containsExactly(1);
+    }
+
+    @Test
     void produceOmitsTopicsWithoutPartitions() {
         var request = RecordRequests.produce(1, topic, 0, batch());
         request.topicData().forEach(each -> each.setPartitionData(List.of()));
@@ -136,6 +165,28 @@ class KafkaRecordBoundariesTest {
                                 partition.lastStableOffset(),
                                 partition.logStartOffset()))
                 .containsOnly(-1L);
+    }
+
+    @Test
+    void fetchReportsOffsetsAndErrorsOfPartitionsBeyondItsByteLimit() {
+        var second = topic + "2";
+        try (var weir = WeirClient.connect("127.0.0.1:" + node.node().port())) {
+            weir.admin().createTopic(new NewTopic(second, 1, 1, Map.of()), false);
+        }
+        produce(topic, 0, batch());
+        produce(second, 0, batch());
+        var topics =
+                Stream.of(topic, second, "unknown")
+                        .map(name -> RecordRequests.fetch(name, 0, 0).topics().getFirst())
+                        .toList();
+
+        var response =
+                fetch(12, RecordRequests.fetch(topic, 0, 0).setTopics(topics).setMaxBytes(1));
+
+        assertThat(response.responses())
+                .map(each -> each.partitions().getFirst())
+                .map(each -> Errors.forCode(each.errorCode()).name() + " " + each.highWatermark())
+                .containsExactly("NONE 1", "NONE 1", "UNKNOWN_TOPIC_OR_PARTITION -1");
     }
 
     @Test
@@ -177,6 +228,8 @@ class KafkaRecordBoundariesTest {
         assertError(
                 listOffsets(7, topic, at(-1).setCurrentLeaderEpoch(-2)).errorCode(),
                 Errors.FENCED_LEADER_EPOCH);
+        assertError(
+                listOffsets(9, "unknown", at(-5)).errorCode(), Errors.UNKNOWN_TOPIC_OR_PARTITION);
         assertError(listOffsets(7, "..", at(-1)).errorCode(), Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
 

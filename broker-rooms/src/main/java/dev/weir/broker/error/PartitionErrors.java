@@ -74,7 +74,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                             + "; send fewer records at once")
                             .with("limit", limit)
                             .violating("record_batch.records", "at most " + limit + " bytes");
-            case ProduceOutcome.InvalidTimestamp(var timestamp, var limit) ->
+            case ProduceOutcome.InvalidTimestamp(var timestamp, var limit, _) ->
                     error(
                                     ErrorReason.INVALID_TIMESTAMP,
                                     timestamp > limit
@@ -84,10 +84,9 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                                     + Instant.ofEpochMilli(limit)
                                                     + " now: the clock of the producer is ahead, or"
                                                     + " that of the leader behind"
-                                            : "the records for %s are stamped "
+                                            : "a record for %s is stamped "
                                                     + Instant.ofEpochMilli(timestamp)
-                                                    + " and before, and its leader takes times from"
-                                                    + " "
+                                                    + ", and its leader takes times from "
                                                     + Instant.ofEpochMilli(limit)
                                                     + " on now (message.timestamp.before.max.ms)")
                             .with("timestamp_ms", timestamp)

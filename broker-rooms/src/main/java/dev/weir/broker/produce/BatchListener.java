@@ -21,7 +21,8 @@ public interface BatchListener {
     /// batch that was forwarded to another node.
     ///
     /// @param indexes positions in the batch, from 0; at most 10,000
-    default void keysMissing(List<Integer> indexes) {}
+    /// @param reason what is wrong with each of them, in Kafka's words
+    default void recordsRejected(List<Integer> indexes, String reason) {}
 
     /// It was refused; what the error does not say otherwise was not stored.
     void refused(ApiError error);

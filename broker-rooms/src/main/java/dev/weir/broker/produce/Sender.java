@@ -231,7 +231,12 @@ public final class Sender implements AutoCloseable {
                     forward.localEnded(id);
                 }
                 case ProduceOutcome.MissingKeys(_, var indexes) -> {
-                    listener.keysMissing(indexes);
+                    listener.recordsRejected(
+                            indexes, "Compacted topic cannot accept message without key");
+                    listener.refused(errors().of(outcome));
+                }
+                case ProduceOutcome.InvalidTimestamp(_, _, var indexes) -> {
+                    listener.recordsRejected(indexes, "Timestamp of message is out of range");
                     listener.refused(errors().of(outcome));
                 }
                 default -> listener.refused(errors().of(outcome));

@@ -226,9 +226,9 @@ public final class ConfigKeys {
                     Long.toString(Long.MAX_VALUE),
                     false,
                     EVERYWHERE,
-                    "Batches whose newest record lies further behind the broker's clock are"
-                        + " refused. With the value of `retention.ms` nothing is acknowledged that"
-                        + " retention would remove at once.");
+                    "Batches with a record that lies further behind the broker's clock are refused."
+                        + " With the value of `retention.ms` nothing is acknowledged that retention"
+                        + " would remove at once.");
 
     /// How large a batch may be.
     public static final ConfigKey MAX_MESSAGE_BYTES =

@@ -65,4 +65,16 @@ public record PartitionConfig(
                             + timestampBehindMaxMs);
         }
     }
+
+    /// Returns the earliest timestamp that a record may have at this wall-clock time. It is
+    /// negative if there is no limit.
+    public long timestampMinMs(long wallMs) {
+        return wallMs - timestampBehindMaxMs;
+    }
+
+    /// Returns the latest timestamp that a record may have at this wall-clock time.
+    public long timestampMaxMs(long wallMs) {
+        long sumMs = wallMs + timestampAheadMaxMs;
+        return sumMs < wallMs ? Long.MAX_VALUE : sumMs;
+    }
 }

@@ -43,8 +43,13 @@ public sealed interface ProduceOutcome {
     /// DECOMPRESSED_SIZE_EXCEEDED.
     record UnfoldsTooFar(int compressedBytes, long limitBytes) implements ProduceOutcome {}
 
-    /// INVALID_TIMESTAMP: a record's timestamp lies too far ahead of the wall clock.
-    record InvalidTimestamp(long timestampMs, long limitMs) implements ProduceOutcome {}
+    /// INVALID_TIMESTAMP: timestamps of records are too far from the wall clock.
+    ///
+    /// @param timestampMs of the first such record
+    /// @param limitMs the limit that it exceeds
+    /// @param indexes positions of the first such records in the batch, from 0; never empty
+    record InvalidTimestamp(long timestampMs, long limitMs, List<Integer> indexes)
+            implements ProduceOutcome {}
 
     /// OUT_OF_ORDER_SEQUENCE: a gap, or a batch older than the last five of its producer.
     ///

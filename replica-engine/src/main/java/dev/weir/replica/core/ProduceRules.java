@@ -3,8 +3,6 @@ package dev.weir.replica.core;
 
 import dev.weir.log.producer.SequenceCheck;
 
-import java.util.Optional;
-
 /// Decides about one batch before anything is written.
 ///
 /// Owned by the replica; not thread-safe.
@@ -35,32 +33,11 @@ final class ProduceRules {
     /// @param isrMin members that acks=all demands
     Decision decide(
             ReplicaEvent.Produce produce, PartitionConfig config, int isrCount, int isrMin) {
-        // What another log has stored was judged there, by its clock and its settings.
-        var badTime =
-                produce.baseOffset().isPresent() || config.usesLogAppendTime()
-                        ? Optional.<ProduceOutcome>empty()
-                        : badTime(produce, config);
-        if (badTime.isPresent()) {
-            return refuse(badTime.get());
-        }
+
         if (produce.acks() == Acks.ALL && isrCount < isrMin) {
             return refuse(new ProduceOutcome.NotEnoughReplicas(isrCount, isrMin));
         }
         return produce.batch().isSequenced() ? sequence(produce) : new Decision.Append();
-    }
-
-    private static Optional<ProduceOutcome> badTime(
-            ReplicaEvent.Produce produce, PartitionConfig config) {
-        var newestMs = produce.batch().maxTimestampMs();
-        var limitMs = saturated(produce.wallMs(), config.timestampAheadMaxMs());
-        if (newestMs > limitMs) {
-            return Optional.of(new ProduceOutcome.InvalidTimestamp(newestMs, limitMs));
-        }
-        // A record without a time has a negative one, and no age.
-        var oldestMs = produce.wallMs() - config.timestampBehindMaxMs();
-        return newestMs >= 0 && newestMs < oldestMs
-                ? Optional.of(new ProduceOutcome.InvalidTimestamp(newestMs, oldestMs))
-                : Optional.empty();
     }
 
     private Decision sequence(ReplicaEvent.Produce produce) {
@@ -80,12 +57,6 @@ final class ProduceRules {
             case SequenceCheck.UnknownProducer _ ->
                     refuse(new ProduceOutcome.UnknownProducerId(batch.producerId()));
         };
-    }
-
-    /// The sum, where the setting may be as large as a `long`: the largest one means no limit.
-    private static long saturated(long wallMs, long aheadMs) {
-        var sum = wallMs + aheadMs;
-        return sum < wallMs ? Long.MAX_VALUE : sum;
     }
 
     private static Decision refuse(ProduceOutcome outcome) {

@@ -10,6 +10,7 @@ import dev.weir.log.recovery.LogScrub;
 import dev.weir.record.BatchCheck;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordTimestamps;
 import dev.weir.record.TimestampType;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
@@ -64,6 +65,8 @@ public final class LocalPartition implements Partition {
 
     /// Of the newest image: batches are checked before their turn.
     private volatile int batchBytesMax;
+
+    private volatile PartitionConfig config = PartitionConfig.DEFAULT;
 
     /// The topic's compaction settings according to the newest image.
     private volatile Compaction compaction = Compaction.OFF;
@@ -145,7 +148,35 @@ public final class LocalPartition implements Partition {
                 : BatchValidator.checkForAppend(batch, at, bytes, batchBytesMax);
     }
 
+    /// Applies the topic's timestamp limits. Reads the records again only if one can be outside
+    /// them.
+    private Optional<ProduceOutcome> checkTimestamps(RecordBatch batch, long wallMs) {
+        var topic = config;
+        long minMs = topic.timestampMinMs(wallMs);
+        long maxMs = topic.timestampMaxMs(wallMs);
+        if (topic.usesLogAppendTime() || (minMs <= 0 && batch.maxTimestampMs() <= maxMs)) {
+            return Optional.empty();
+        }
+        return RecordTimestamps.outside(batch, services.batchBytesMax(), minMs, maxMs)
+                .map(
+                        found ->
+                                new ProduceOutcome.InvalidTimestamp(
+                                        found.firstMs(),
+                                        found.firstMs() > maxMs ? maxMs : minMs,
+                                        found.indexes()));
+    }
+
     private void enqueue(ProduceCommand command, QueuedProduce queued, RecordBatch batch) {
+        long wallMs = services.clocks().wallMs().getAsLong();
+        // A copy was checked by the log that first stored it, with that log's clock and settings.
+        var rejection =
+                command.keepsOffsets()
+                        ? Optional.<ProduceOutcome>empty()
+                        : checkTimestamps(batch, wallMs);
+        if (rejection.isPresent()) {
+            queued.answer(rejection.get());
+            return;
+        }
         var event =
                 new ReplicaEvent.Produce(
                         queued,
@@ -158,7 +189,7 @@ public final class LocalPartition implements Partition {
                         command.acks(),
                         command.leaderEpoch(),
                         command.deadlineMs(),
-                        services.clocks().wallMs().getAsLong(),
+                        wallMs,
                         command.keepsOffsets()
                                 ? OptionalLong.of(batch.baseOffset())
                                 : OptionalLong.empty());
@@ -304,6 +335,7 @@ public final class LocalPartition implements Partition {
             Assignment assignment, PartitionConfig config, LogConfig logConfig) {
         batchBytesMax = Math.min(services.batchBytesMax(), config.batchBytesMax());
         compaction = logConfig.compaction();
+        this.config = config;
         return new PartitionTask.Follow(
                 logConfig, new ReplicaEvent.ImageChanged(assignment, config));
     }

@@ -3,7 +3,6 @@ package dev.weir.replica.core;
 
 import static dev.weir.replica.core.ReplicaHarness.NODE;
 import static dev.weir.replica.core.ReplicaHarness.OTHER;
-import static dev.weir.replica.core.ReplicaHarness.WALL_MS;
 import static dev.weir.replica.core.ReplicaHarness.alone;
 import static dev.weir.replica.core.ReplicaHarness.assignment;
 import static dev.weir.replica.core.ReplicaHarness.config;
@@ -234,43 +233,6 @@ class PartitionReplicaTest {
                 PartitionConfig.DEFAULT);
 
         assertThat(replica.replica.view().role()).isEqualTo(new ReplicaRole.Leader(NODE, 5, 0));
-    }
-
-    @Test
-    void refusesATimestampMoreThanAnHourAhead() {
-        var replica = leading();
-        var hourMs = PartitionConfig.TIMESTAMP_AHEAD_MAX_MS;
-        var tooFar = new BatchSummary(-1, (short) -1, -1, 1, WALL_MS + hourMs + 1);
-
-        replica.produce("far", tooFar, Acks.ALL);
-        replica.produce(
-                "near", new BatchSummary(-1, (short) -1, -1, 1, WALL_MS + hourMs), Acks.LEADER);
-
-        assertThat(replica.answer("far"))
-                .contains(
-                        new ProduceOutcome.InvalidTimestamp(
-                                WALL_MS + hourMs + 1, WALL_MS + hourMs));
-        assertThat(replica.receipt("near").baseOffset()).isZero();
-    }
-
-    @Test
-    void refusesWhatRetentionWouldRemoveAtOnceIfItsTopicSaysSo() {
-        var replica = leading();
-        var week = 7 * 24 * 60 * 60 * 1_000L;
-        replica.image(alone(1), new PartitionConfig(Durability.FSYNC, 1, 0, week));
-
-        replica.produce("old", batchOf(WALL_MS - week - 1), Acks.ALL);
-        replica.produce("young", batchOf(WALL_MS - week), Acks.LEADER);
-        replica.produce("without a time", batchOf(-1), Acks.LEADER);
-
-        assertThat(replica.answer("old"))
-                .contains(new ProduceOutcome.InvalidTimestamp(WALL_MS - week - 1, WALL_MS - week));
-        assertThat(replica.receipt("young").baseOffset()).isZero();
-        assertThat(replica.receipt("without a time").baseOffset()).isOne();
-    }
-
-    private static BatchSummary batchOf(long timestampMs) {
-        return new BatchSummary(-1, (short) -1, -1, 1, timestampMs);
     }
 
     @Test

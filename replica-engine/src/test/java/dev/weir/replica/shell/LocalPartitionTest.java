@@ -10,7 +10,9 @@ import dev.weir.log.compaction.Compaction;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
@@ -25,6 +27,7 @@ import dev.weir.replica.core.ProduceOutcome;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -47,6 +50,46 @@ class LocalPartitionTest {
         assertThat(fixture.read(0)).containsExactly("one", "two");
         assertThat(fixture.read(1)).containsExactly("one", "two");
         assertThat(fixture.partition.status().highWatermark()).isEqualTo(2);
+    }
+
+    @Test
+    void rejectsRecordsMoreThanAnHourAhead() {
+        long limitMs = fixture.wallMs + PartitionConfig.TIMESTAMP_AHEAD_MAX_MS;
+
+        fixture.produce("far", batchAt(limitMs, limitMs + 1), Acks.ALL);
+        fixture.produce("near", batchAt(limitMs), Acks.LEADER);
+
+        assertThat(fixture.answers.get("far"))
+                .isEqualTo(new ProduceOutcome.InvalidTimestamp(limitMs + 1, limitMs, List.of(1)));
+        assertThat(fixture.receipt("near").baseOffset()).isZero();
+    }
+
+    @Test
+    void rejectsABatchWithAnyRecordOlderThanTheTopicAllows() {
+        long weekMs = 7 * 24 * 60 * 60 * 1_000L;
+        long limitMs = fixture.wallMs - weekMs;
+        fixture.lead(
+                1,
+                new PartitionConfig(Durability.FSYNC, 1, 0, weekMs),
+                new LogConfig(64 << 10, 1_000_000_000L, 4 << 10));
+
+        fixture.produce("old", batchAt(limitMs - 1, fixture.wallMs, limitMs - 2), Acks.ALL);
+        fixture.produce("young", batchAt(limitMs), Acks.LEADER);
+        fixture.produce("without a timestamp", batchAt(-1), Acks.LEADER);
+
+        assertThat(fixture.answers.get("old"))
+                .isEqualTo(
+                        new ProduceOutcome.InvalidTimestamp(limitMs - 1, limitMs, List.of(0, 2)));
+        assertThat(fixture.receipt("young").baseOffset()).isZero();
+        assertThat(fixture.receipt("without a timestamp").baseOffset()).isOne();
+    }
+
+    private static ByteBuffer batchAt(long... timestampsMs) {
+        var builder = new RecordBatchBuilder(Compression.NONE, 1 << 10);
+        for (long timestampMs : timestampsMs) {
+            assertThat(builder.tryAppend(timestampMs, null, new byte[1], List.of())).isTrue();
+        }
+        return builder.build();
     }
 
     @Test

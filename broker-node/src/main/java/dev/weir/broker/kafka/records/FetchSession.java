@@ -142,6 +142,9 @@ final class FetchSession {
                 return;
             }
         }
+        if (now.isFull() && now.stage() == Stage.READING) {
+            describeUnread(now, wanted);
+        }
         if (now.stage() == Stage.READING_AGAIN
                 || now.isEnough()
                 || now.request().maxWaitMs() <= 0
@@ -149,6 +152,18 @@ final class FetchSession {
             answer(now);
         } else {
             await(now);
+        }
+    }
+
+    /// A full response lists every partition. Those for which no bytes are left still report their
+    /// offsets or their error, and are read first by the next fetch.
+    private void describeUnread(FetchPoll now, SequencedCollection<Reading> unread) {
+        for (var reading : unread) {
+            if (context.sources.find(reading, now)) {
+                var _ = reading.isWorthReading();
+            } else {
+                now.tell();
+            }
         }
     }
 

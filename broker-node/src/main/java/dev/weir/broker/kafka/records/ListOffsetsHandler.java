@@ -93,18 +93,17 @@ public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData>
     private static ListOffsetsPartitionResponse ask(
             String topic, ListOffsetsPartition asked, OffsetQuestions questions, short version) {
         var place = new ListOffsetsPartitionResponse().setPartitionIndex(asked.partitionIndex());
-        var question = question(asked.timestamp()).orElse(null);
-        if (question != null) {
-            questions.ask(
-                    topic,
-                    asked.partitionIndex(),
-                    asked.currentLeaderEpoch(),
-                    question,
-                    (error, outcome) -> {
-                        place.setErrorCode(error.code());
-                        fill(place, question, outcome, version);
-                    });
-        }
+        var question = question(asked.timestamp());
+        // Even without an offset to report, the partition must exist and be led by this node.
+        questions.ask(
+                topic,
+                asked.partitionIndex(),
+                asked.currentLeaderEpoch(),
+                question.orElseGet(OffsetQuestion.Earliest::new),
+                (error, outcome) -> {
+                    place.setErrorCode(error.code());
+                    question.ifPresent(each -> fill(place, each, outcome, version));
+                });
         return place;
     }
 

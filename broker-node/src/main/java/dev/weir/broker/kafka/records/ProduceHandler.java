@@ -15,6 +15,7 @@ import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.BatchListener;
 import dev.weir.broker.produce.Sender;
 import dev.weir.broker.produce.Senders;
+import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.RecordBatchFormat;
@@ -100,6 +101,8 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
 
     private void append(Batch batch, ProduceRequestData request, Sender sender, Call call) {
         try {
+            var topic = sender.topic(batch.key);
+            PartitionRouter.partition(topic, batch.place.index());
             var refusal = refusal(batch, request, call.version());
             if (refusal != Errors.NONE) {
                 batch.end(refusal);
@@ -111,7 +114,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
                             acks(request.acks()),
                             OptionalInt.empty(),
                             StreamTimers.nowMs() + waitMs);
-            batch.append(sender, terms);
+            batch.append(topic, sender, terms);
         } catch (ApiException e) {
             batch.refused(e.error());
         }
@@ -230,8 +233,7 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
                     & RecordBatchFormat.COMPRESSION_MASK;
         }
 
-        void append(Sender sender, Sender.Terms terms) {
-            var found = sender.topic(key);
+        void append(TopicImage found, Sender sender, Sender.Terms terms) {
             topic = found;
             if (!BatchFraming.startsAtZero(bytes)) {
                 end(Errors.INVALID_RECORD);
@@ -256,9 +258,10 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
 
         /// Lists the offending records (KIP-467), so that clients can tell them from the others.
         @Override
-        public void keysMissing(List<Integer> indexes) {
+        public void recordsRejected(List<Integer> indexes, String reason) {
             var message =
-                    "Compacted topic cannot accept message without key in topic partition "
+                    reason
+                            + " in topic partition "
                             + Objects.requireNonNull(topic).name()
                             + "-"
                             + place.index();
