@@ -110,6 +110,12 @@ enum AllowedDifference {
                             && d.isError(Errors.NONE, Errors.INVALID_GROUP_ID)),
 
     // Restrictions of Kafka that Weir does not need.
+    APPEND_TIME_ATTRIBUTE(
+            d ->
+                    d.batch()
+                                    .filter(batch -> batch.defect() == Batch.Defect.LOG_APPEND_TIME)
+                                    .isPresent()
+                            && d.isError(Errors.INVALID_TIMESTAMP, Errors.NONE)),
     TOPIC_NAME_COLLISION(
             d ->
                     d.is(ApiKeys.CREATE_TOPICS)
@@ -175,6 +181,10 @@ enum AllowedDifference {
             case "segment.bytes" ->
                     d.kafka().asText().equals("1073741824")
                             && d.weir().asText().equals("268435456");
+            case "consumer.heartbeat.interval.ms" ->
+                    d.kafka().asText().equals("5000") && d.weir().asText().equals("3000");
+            case "consumer.assignment.interval.ms" ->
+                    d.path().endsWith("source") && d.kafka().asInt() == 4 && d.weir().asInt() == 5;
             case "log.retention.ms" -> d.kafka().isNull() && d.weir().asText().equals("604800000");
             case "min.insync.replicas" ->
                     d.path().endsWith("source") && d.kafka().asInt() == 3 && d.weir().asInt() == 5;
@@ -183,6 +193,9 @@ enum AllowedDifference {
     }
 
     private static boolean isOutOfRange(Difference d) {
+        if (d.setsConfig("compression.gzip.level", "0")) {
+            return d.isError(Errors.INVALID_CONFIG, Errors.NONE);
+        }
         var intMax = Integer.toString(Integer.MAX_VALUE);
         return (d.weirFails(Errors.INVALID_CONFIG) || d.weirFails(Errors.INVALID_REQUEST))
                 && (d.setsConfig(

@@ -272,7 +272,9 @@ final class FetchRequests {
                                 topics.select(target, partition),
                                 "timeout_ms",
                                 Topics.TIMEOUT_MS));
-        hasDeletedRecords |= response.findPath("low_watermark").asLong() > 0;
+        hasDeletedRecords |=
+                response.findValues("low_watermark").stream()
+                        .anyMatch(offset -> offset.asLong() > 0);
     }
 
     void describeProducers() {

@@ -109,7 +109,7 @@ final class GroupRequests {
                                 choices.usually(-1L, 86_400_000L),
                                 "topics",
                                 topics.select(target, partition)));
-        hasOffsets |= name.equals(group) && response.findPath("error_code").asInt(-1) == 0;
+        hasOffsets |= name.equals(group) && Trees.hasSuccess(response);
     }
 
     private void fetchOffsets(Identity identity) {

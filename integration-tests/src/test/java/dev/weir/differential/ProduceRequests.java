@@ -127,6 +127,14 @@ final class ProduceRequests {
                         Topics.TIMEOUT_MS,
                         "topic_data",
                         choices.usually(list(topic), list()));
+        if (acks != 0
+                && batch.defect() == Batch.Defect.NONE
+                && !body.path("topic_data").isEmpty()
+                && !topic.path("partition_data").isEmpty()
+                && choices.percent(15)) {
+            // A partition that fails must not affect the other one.
+            partitions.add(object("index", 99, "records", batch));
+        }
         var request = new Request(ApiKeys.PRODUCE, version, body);
         // An invalid request without a response would hide which broker rejected it, and why.
         if (acks == 0 && (batch.defect() != Batch.Defect.NONE || producerEpoch >= 0)) {
@@ -136,7 +144,7 @@ final class ProduceRequests {
             return;
         }
         var response = sequence.exchange(request.api(), version, body);
-        if (response.at("/responses/0/partition_responses/0/error_code").asInt(-1) != 0) {
+        if (!Trees.hasSuccess(response.path("responses"))) {
             return;
         }
         var connection = choices.oneOf(Sequence.MAIN_CONNECTION, "reader");
@@ -209,7 +217,10 @@ final class ProduceRequests {
                                 usualMs + 24 * HOUR_MS,
                                 Long.MAX_VALUE)
                         : usualMs;
-        var key = choices.percent(90) ? "key" + choices.between(0, 3) : choices.oneOf(null, "");
+        var key =
+                choices.percent(60)
+                        ? "key" + choices.between(0, 3)
+                        : choices.usually("key", null, null, "");
         var value =
                 choices.percent(85)
                         ? "value" + choices.between(0, 999)

@@ -66,6 +66,10 @@ final class TopicRequests {
                         choices.usually(choices.oneOf(1, -1), 0, -2, 2, 32767),
                         "configs",
                         choices.flag() ? list() : list(ConfigRequests.topicConfig(choices)));
+        if (topic.at("/configs/0/value").isNull()) {
+            // With an existing name there would be two errors to choose from.
+            topic.put("name", sequence.name("new"));
+        }
         boolean isValidation = choices.percent(40) || name.endsWith("c_d");
         if (choices.boundary()) {
             topic.setAll(
@@ -132,8 +136,7 @@ final class TopicRequests {
     }
 
     private void refreshIfChanged(JsonNode body, JsonNode response) {
-        if (!body.path("validate_only").asBoolean()
-                && response.findValues("error_code").stream().anyMatch(code -> code.asInt() == 0)) {
+        if (!body.path("validate_only").asBoolean() && Trees.hasSuccess(response)) {
             topics.refresh();
         }
     }

@@ -165,7 +165,17 @@ final class Topics {
     /// @param partition an object or a partition number
     ArrayNode select(Target target, Object partition) {
         var partitions = choices.listOf(partition);
-        return choices.listOf(entry(target, partitions));
+        var entries = choices.listOf(entry(target, partitions));
+        if (entries.size() == 1 && choices.percent(15)) {
+            // An entry that fails must not affect the others.
+            entries.add(entry(missing(), list(partition)));
+        }
+        return entries;
+    }
+
+    /// Returns a partition of a topic that never exists.
+    Target missing() {
+        return new Target(sequence.name("missing"), new Uuid(8, 8).toString(), 0);
     }
 
     static ObjectNode entry(Target target, JsonNode partitions) {

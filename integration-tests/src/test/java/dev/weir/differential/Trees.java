@@ -50,6 +50,11 @@ final class Trees {
         };
     }
 
+    /// Returns whether any error code in the tree is 0.
+    static boolean hasSuccess(JsonNode node) {
+        return node.findValues("error_code").stream().anyMatch(code -> code.asInt() == 0);
+    }
+
     /// Returns a copy in which every [Batch] is replaced by its description, for printing.
     static JsonNode printable(JsonNode node) {
         return switch (node) {

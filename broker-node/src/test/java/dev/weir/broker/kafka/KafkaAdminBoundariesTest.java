@@ -180,6 +180,13 @@ class KafkaAdminBoundariesTest {
     }
 
     @Test
+    void createTopicsRejectsAnInvalidBoolean() {
+        assertError(
+                create(topic + "2", Map.of("preallocate", "yes")).errorCode(),
+                Errors.INVALID_CONFIG);
+    }
+
+    @Test
     void createTopicsRejectsTheNameOfTheMetadataLog() {
         assertError(create("__cluster_metadata", Map.of()).errorCode(), Errors.INVALID_REQUEST);
     }
@@ -192,6 +199,8 @@ class KafkaAdminBoundariesTest {
                                 resource(2, topic, "retention.ms", "2")))
                 .containsOnly(Errors.INVALID_REQUEST);
         assertThat(alter(resource(2, "", "retention.ms", "1")))
+                .containsExactly(Errors.INVALID_REQUEST);
+        assertThat(alter(resource(4, "", "log.retention.ms", "0")))
                 .containsExactly(Errors.INVALID_REQUEST);
         assertThat(alter(resource(4, "9", "log.retention.ms", "1")))
                 .containsExactly(Errors.INVALID_REQUEST);

@@ -18,6 +18,9 @@ import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -214,6 +217,34 @@ class KafkaGroupBoundariesTest {
                                 new HeartbeatResponseData())
                         .errorCode(),
                 Errors.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void leaveGroupWithTheInstanceIdOfAnotherMemberIsFenced() {
+        var join =
+                new JoinGroupRequestData()
+                        .setGroupId(topic)
+                        .setGroupInstanceId("instance")
+                        .setSessionTimeoutMs(60_000)
+                        .setRebalanceTimeoutMs(60_000)
+                        .setProtocolType("test");
+        join.protocols().add(new JoinGroupRequestProtocol().setName("range"));
+        client.ask(Api.JOIN_GROUP, 9, join, new JoinGroupResponseData());
+        var leave =
+                new LeaveGroupRequestData()
+                        .setGroupId(topic)
+                        .setMembers(
+                                List.of(
+                                        new MemberIdentity()
+                                                .setMemberId("old")
+                                                .setGroupInstanceId("instance")));
+
+        assertError(
+                client.ask(Api.LEAVE_GROUP, 5, leave, new LeaveGroupResponseData())
+                        .members()
+                        .getFirst()
+                        .errorCode(),
+                Errors.FENCED_INSTANCE_ID);
     }
 
     private ConsumerGroupHeartbeatRequestData joining() {

@@ -13,13 +13,16 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.config.GroupConfigKeys;
 
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Changes configurations that are named as Kafka names them.
@@ -62,7 +65,7 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
             var key = key(target, change.name());
             values.put(key, value(key, change, present));
         }
-        return configs.alter(scope, values, isCheck, caller);
+        return submit(target, scope, values, isCheck, caller);
     }
 
     /// Sets these keys, and takes back all others.
@@ -85,7 +88,35 @@ record ConfigChanges(ConfigAdmin configs, NodeView node) {
             var key = key(target, change.name());
             values.put(key, Optional.of(required(key, change)));
         }
-        return configs.alter(scope, values, isCheck, caller);
+        return submit(target, scope, values, isCheck, caller);
+    }
+
+    /// Kafka reports an invalid value for a broker as an invalid request.
+    private CompletionStage<?> submit(
+            ConfigTarget target,
+            Scope scope,
+            SortedMap<String, Optional<String>> values,
+            boolean isCheck,
+            Caller caller) {
+        if (target.type() != ConfigTarget.BROKER) {
+            return configs.alter(scope, values, isCheck, caller);
+        }
+        if (Optional.of("0").equals(values.get(ConfigKeys.RETENTION_MS.name()))) {
+            throw new ApiException(
+                    ApiError.badField("log.retention.ms", "must be -1 or at least 1"));
+        }
+        return configs.alter(scope, values, isCheck, caller)
+                .exceptionallyCompose(
+                        failure -> {
+                            var why = Refused.of(failure);
+                            return CompletableFuture.failedStage(
+                                    why.error() == Errors.INVALID_CONFIG
+                                            ? new ApiException(
+                                                    ApiError.of(
+                                                            ErrorReason.INVALID_REQUEST,
+                                                            why.message()))
+                                            : failure);
+                        });
     }
 
     private Scope scope(ConfigTarget target) {

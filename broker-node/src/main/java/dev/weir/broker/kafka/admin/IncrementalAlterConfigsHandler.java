@@ -12,7 +12,6 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
-import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +31,7 @@ final class IncrementalAlterConfigsHandler implements Handler<IncrementalAlterCo
                         resource -> alter(resource, request, call),
                         (resource, why) ->
                                 response(resource)
-                                        .setErrorCode(code(resource, why))
+                                        .setErrorCode(why.code())
                                         .setErrorMessage(why.message()))
                 .answer(
                         call,
@@ -50,14 +49,6 @@ final class IncrementalAlterConfigsHandler implements Handler<IncrementalAlterCo
         var target = new ConfigTarget(resource.resourceType(), resource.resourceName());
         return changes.alter(target, changes(resource), request.validateOnly(), call.caller())
                 .thenApply(_ -> response(resource));
-    }
-
-    /// Kafka reports an invalid value for a broker as an invalid request.
-    private static short code(AlterConfigsResource resource, Refused why) {
-        return resource.resourceType() == ConfigTarget.BROKER
-                        && why.error() == Errors.INVALID_CONFIG
-                ? Errors.INVALID_REQUEST.code()
-                : why.code();
     }
 
     private static List<Change> changes(AlterConfigsResource resource) {

@@ -111,7 +111,10 @@ public final class OffsetCommitHandler implements Handler<OffsetCommitRequestDat
                 request,
                 (topic, partition) -> {
                     var why = byPartition.get(key(topic, partition, version >= FIRST_WITH_IDS));
-                    return why == null ? ofGroup : code(why, partition);
+                    var own = why == null ? Errors.NONE : code(why, partition);
+                    // Kafka checks the partition, then the member, then the metadata.
+                    boolean isFirst = own != Errors.NONE && own != Errors.OFFSET_METADATA_TOO_LARGE;
+                    return isFirst || ofGroup == Errors.NONE ? own : ofGroup;
                 });
     }
 

@@ -329,14 +329,12 @@ public final class ClassicGroup {
         }
         boolean isByInstance = who.memberId().isEmpty();
         var seat = isByInstance ? seats.holder(who.instanceId()) : seats.find(who.memberId());
-        if (seat == null) {
-            return Optional.of(ClassicRefusal.UNKNOWN_MEMBER);
-        }
         var refusal = isByInstance ? Optional.<ClassicRefusal>empty() : stranger(who);
-        if (refusal.isEmpty()) {
-            assembly.remove(seat, turn);
+        if (refusal.isPresent() || seat == null) {
+            return Optional.of(refusal.orElse(ClassicRefusal.UNKNOWN_MEMBER));
         }
-        return refusal;
+        assembly.remove(seat, turn);
+        return Optional.empty();
     }
 
     private void hangUp(long call, long nowMs, ClassicTurn turn) {
