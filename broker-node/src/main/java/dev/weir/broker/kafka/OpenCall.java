@@ -180,7 +180,17 @@ final class OpenCall implements Call {
             disconnect("a request that cannot be read: " + e);
             return;
         }
-        memory.addObjects(bytes.objectBytes());
+        if (!memory.tryAddObjects(bytes.objectBytes())) {
+            LOG.atWarn()
+                    .addKeyValue("client", host.caller().address())
+                    .addKeyValue("request", served.api())
+                    .log(
+                            "Closing the connection of a Kafka client: too many requests with long"
+                                + " lists are in progress. Request less at a time, or increase"
+                                + " WEIR_HEAP");
+            disconnect("no memory for the parsed request");
+            return;
+        }
         try {
             work.run();
         } catch (RuntimeException | Error e) {

@@ -12,6 +12,14 @@ import java.util.concurrent.atomic.AtomicLong;
 /// **Threading:** thread-safe. Releasing twice has no effect.
 final class RequestMemory {
 
+    /// Parsed requests up to this size, or up to four times their bytes, are never refused.
+    private static final int ALWAYS_ADMITTED_BYTES = 16 << 10;
+
+    private static final int ALWAYS_ADMITTED_FACTOR = 4;
+
+    /// The multiple of the budget's limit that parsed requests may fill; the largest one takes two.
+    private static final int OVERDRAFT_FACTOR = 3;
+
     private final MemoryBudget budget;
     private final AtomicLong frameBytes;
     private final AtomicLong objectBytes = new AtomicLong();
@@ -23,9 +31,18 @@ final class RequestMemory {
     }
 
     /// Counts the parsed request. Must be called before [#releaseAll].
-    void addObjects(long bytes) {
+    ///
+    /// @return false if the request must be dropped. Requests are admitted by their bytes, so
+    ///   several that each take far more once parsed can have been admitted together
+    boolean tryAddObjects(long bytes) {
         budget.charge(bytes);
-        objectBytes.addAndGet(bytes);
+        long ownBytes = objectBytes.addAndGet(bytes) + frameBytes.get();
+        if (bytes <= Math.max(ALWAYS_ADMITTED_BYTES, ALWAYS_ADMITTED_FACTOR * frameBytes.get())) {
+            return true;
+        }
+        // A request that is almost alone is admitted whatever its size.
+        return budget.usedBytes()
+                <= Math.max(OVERDRAFT_FACTOR * budget.limitBytes(), ownBytes + budget.limitBytes());
     }
 
     /// Counts the request a second time, for a queued task that may outlive the connection.

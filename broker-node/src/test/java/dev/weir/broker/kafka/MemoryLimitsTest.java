@@ -44,6 +44,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /// Clients that ask for more memory than there is. The node may use 1/300 of the heap for one
 /// response.
@@ -114,6 +115,22 @@ class MemoryLimitsTest {
             assertThat(response.groups())
                     .extracting(group -> group.groupId())
                     .isEqualTo(request.groups());
+        }
+    }
+
+    @Test
+    void describesAThousandGroupsInTheOrderOfTheRequest() {
+        try (var client = new RawClient(node.node().port())) {
+            var names = IntStream.range(0, 1_000).mapToObj(i -> "group-" + i).toList();
+
+            var response =
+                    client.ask(
+                            Api.DESCRIBE_GROUPS,
+                            5,
+                            new DescribeGroupsRequestData().setGroups(names),
+                            new DescribeGroupsResponseData());
+
+            assertThat(response.groups()).extracting(group -> group.groupId()).isEqualTo(names);
         }
     }
 

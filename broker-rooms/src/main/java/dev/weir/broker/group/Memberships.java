@@ -3,6 +3,7 @@ package dev.weir.broker.group;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.group.classic.core.ClassicAnswer;
 import dev.weir.broker.group.classic.core.ClassicEvent;
@@ -18,6 +19,7 @@ import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.name.TopicPartition;
 
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -54,7 +56,7 @@ public final class Memberships {
 
         /// Stored, but for some.
         ///
-        /// @param refused why, by partition
+        /// @param refused why, by partition; errors with the same reason may share one message
         record Taken(Map<PartitionKey, ApiError> refused) implements CommitAnswer {}
 
         /// Nothing is stored.
@@ -170,6 +172,8 @@ public final class Memberships {
         require(group, Operation.READ, caller);
         var refused = new LinkedHashMap<PartitionKey, ApiError>();
         var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+        // A message for each rejected partition would take many times the size of the request.
+        var firstErrors = new EnumMap<ErrorReason, ApiError>(ErrorReason.class);
         var keys = new HashMap<PartitionKey, TopicPartition>();
         for (var each : wanted) {
             try {
@@ -180,7 +184,9 @@ public final class Memberships {
                 offsets.put(partition, each.offset());
                 keys.put(each.partition(), partition);
             } catch (ApiException e) {
-                refused.put(each.partition(), e.error());
+                refused.put(
+                        each.partition(),
+                        firstErrors.computeIfAbsent(e.error().reason(), _ -> e.error()));
             }
         }
         return calls.<CommitAnswer>ask(
