@@ -15,6 +15,7 @@ import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumConfig;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.shell.PartitionServices;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DataDirectoryConfig;
@@ -30,9 +31,6 @@ import java.util.Optional;
 
 /// One configuration, in the words of each part. Stateless.
 final class Settings {
-
-    /// Level of `weir.version` that this build can run.
-    private static final int WEIR_VERSION = 1;
 
     private static final int READER_THREADS = 2;
 
@@ -153,8 +151,8 @@ final class Settings {
                 endpoint(config.internalAdvertisedAddress()),
                 Optional.ofNullable(config.find(BrokerConfigKey.BROKER_RACK)),
                 start.directories(),
-                WEIR_VERSION,
-                WEIR_VERSION,
+                FeatureLevelSet.WEIR_VERSION_LEVEL,
+                FeatureLevelSet.WEIR_VERSION_LEVEL_MAX,
                 start.isSameBoot(),
                 start.unproven(),
                 start.users(),

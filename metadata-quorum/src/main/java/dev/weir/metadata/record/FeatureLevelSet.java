@@ -12,8 +12,14 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// The feature that stands for the formats and protocols of the cluster as a whole.
     public static final String WEIR_VERSION = "weir.version";
 
-    /// The level that this build writes and reads.
+    /// The level of a new cluster, and the lowest that this build supports.
     public static final int WEIR_VERSION_LEVEL = 1;
+
+    /// The level from which the metadata may contain group configurations.
+    public static final int GROUP_CONFIGS_LEVEL = 2;
+
+    /// The highest level that this build supports.
+    public static final int WEIR_VERSION_LEVEL_MAX = GROUP_CONFIGS_LEVEL;
 
     /// Refuses an empty name and a level below 1.
     public FeatureLevelSet {

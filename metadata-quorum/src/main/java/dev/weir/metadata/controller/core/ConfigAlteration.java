@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
+
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicRules;
@@ -12,6 +14,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
@@ -28,6 +31,9 @@ import java.util.SortedMap;
 ///   emptied: it only counts below the minimum.
 /// - `durability` to `fsync`: members count as before until a leader has proven that they are
 ///   durable to its log end. To `replicated`: at once.
+///
+/// The first group configuration also raises the feature level, which every registered node must
+/// support. Until then, nodes can still be downgraded.
 final class ConfigAlteration {
 
     private ConfigAlteration() {}
@@ -60,9 +66,35 @@ final class ConfigAlteration {
         if (problem.isPresent()) {
             return Decision.refuse(Code.INVALID_CONFIG, problem.get());
         }
+        var records = new ArrayList<>(records(scope, command.changes(), context));
+        if (scope instanceof ConfigScope.Group
+                && !records.isEmpty()
+                && featureLevel(context.image()) < GROUP_CONFIGS_LEVEL) {
+            var outdated = nodesBelow(GROUP_CONFIGS_LEVEL, context.image());
+            if (!outdated.isEmpty()) {
+                return Decision.refuse(
+                        Code.UNSUPPORTED_VERSION,
+                        "group configurations need feature level %d; upgrade node(s) %s first"
+                                .formatted(GROUP_CONFIGS_LEVEL, outdated));
+            }
+            records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, GROUP_CONFIGS_LEVEL));
+        }
         return Decision.accept(
-                command.validateOnly() ? List.of() : records(scope, command.changes(), context),
-                new CommandResult.Done());
+                command.validateOnly() ? List.of() : records, new CommandResult.Done());
+    }
+
+    private static int featureLevel(ClusterImage image) {
+        return image.features()
+                .getOrDefault(FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.WEIR_VERSION_LEVEL);
+    }
+
+    /// Includes nodes that are down, because they read the metadata when they return.
+    private static List<Integer> nodesBelow(int level, ClusterImage image) {
+        return image.brokers().all().stream()
+                .filter(broker -> broker.registration().weirVersionMax() < level)
+                .map(broker -> broker.nodeId())
+                .sorted()
+                .toList();
     }
 
     private static Optional<Decision> unknown(ConfigScope scope, ClusterImage image) {

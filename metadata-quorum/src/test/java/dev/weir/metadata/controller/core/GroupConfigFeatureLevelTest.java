@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
+import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// A node at feature level 1 halts when it reads a group configuration.
+class GroupConfigFeatureLevelTest {
+
+    private static final ConfigScope GROUP = new ConfigScope.Group("billing");
+    private static final String KEY = "consumer.session.timeout.ms";
+
+    @Test
+    void setIsRejectedWhileAnOlderNodeIsRegistered() {
+        var rejection =
+                Decision.refuse(
+                        Refusal.Code.UNSUPPORTED_VERSION,
+                        "group configurations need feature level 2; upgrade node(s) [2] first");
+
+        assertThat(set(cluster(2, 1, 2), "10000", false)).isEqualTo(rejection);
+        assertThat(set(cluster(2, 1, 2), "10000", true)).isEqualTo(rejection);
+    }
+
+    @Test
+    void onlyTheFirstSetRaisesTheFeatureLevel() {
+        var image = cluster(2, 2, 2);
+
+        var first = records(set(image, "10000", false));
+
+        assertThat(first)
+                .containsExactly(
+                        new ConfigSet(GROUP, KEY, "10000"),
+                        new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, 2));
+        assertThat(records(set(image.with(first), "20000", false)))
+                .containsExactly(new ConfigSet(GROUP, KEY, "20000"));
+    }
+
+    @Test
+    void validationDoesNotRaiseTheFeatureLevel() {
+        assertThat(records(set(cluster(2, 2, 2), "10000", true))).isEmpty();
+    }
+
+    /// A cluster at level 1 whose nodes are down and support these highest levels.
+    private static ClusterImage cluster(int... maxLevels) {
+        var records = new ArrayList<MetadataRecord>();
+        records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, 1));
+        for (int nodeId = 1; nodeId <= maxLevels.length; nodeId++) {
+            var base = Brokers.registration(nodeId, nodeId, Optional.empty());
+            records.add(
+                    new BrokerRegistered(
+                            new BrokerRegistration(
+                                    nodeId,
+                                    base.incarnation(),
+                                    base.registrationNumber(),
+                                    base.clientEndpoint(),
+                                    base.internalEndpoint(),
+                                    base.rack(),
+                                    base.directories(),
+                                    1,
+                                    maxLevels[nodeId - 1])));
+        }
+        return ClusterImage.EMPTY.with(records);
+    }
+
+    private static Decision set(ClusterImage image, String value, boolean validateOnly) {
+        var changes = new TreeMap<>(Map.of(KEY, Optional.of(value)));
+        return ConfigAlteration.decide(
+                new AlterConfigs(new ConfigTarget.OfScope(GROUP), changes, validateOnly),
+                Brokers.allLive(image));
+    }
+
+    private static List<MetadataRecord> records(Decision decision) {
+        return ((Decision.Accept) decision).records();
+    }
+}
