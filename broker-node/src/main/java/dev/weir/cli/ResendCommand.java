@@ -78,6 +78,9 @@ final class ResendCommand extends ClientCommand {
     @Option(names = "--dry-run", description = "Counts the matching records, and sends nothing.")
     private boolean dryRun;
 
+    /// Decides which topic an unknown-topic error names.
+    private boolean isCheckingTarget;
+
     /// The range and the totals of one source partition.
     private static final class Task {
         final TopicPartition source;
@@ -96,7 +99,7 @@ final class ResendCommand extends ClientCommand {
 
     @Override
     String topicName() {
-        return source;
+        return isCheckingTarget ? target : source;
     }
 
     @Override
@@ -106,10 +109,20 @@ final class ResendCommand extends ClientCommand {
 
     @Override
     void run(WeirClient client) {
+        if (fromOffset < 0 || beforeOffset < fromOffset) {
+            throw new CommandFailure(
+                    fromOffset < 0
+                            ? "--from is %d: use an offset of 0 or more".formatted(fromOffset)
+                            : "--before is %d: use an offset of %d or more"
+                                    .formatted(beforeOffset, fromOffset));
+        }
         List<Task> tasks;
         try (var resender = new RecordResender(client)) {
             var parsed = RecordFilter.of(filter);
+            RecordResender.checkTarget(source, target);
+            isCheckingTarget = true;
             var _ = client.admin().partitionsOf(target);
+            isCheckingTarget = false;
             tasks = plan(client);
             tasks.forEach(task -> send(resender, parsed, task));
         } catch (ApiException e) {
@@ -185,22 +198,29 @@ final class ResendCommand extends ClientCommand {
                             + task.skipped
                             + " record(s) are too large for this filter; use a simpler one");
         }
-        if (!task.failedOffsets.isEmpty()) {
-            var named =
-                    task.failedOffsets.stream()
-                            .limit(NAMED_OFFSETS_MAX)
-                            .map(String::valueOf)
-                            .collect(Collectors.joining(", "));
-            problems.add(
-                    "%s: %d record(s) failed, beginning with offset %s"
-                            .formatted(name, task.failedOffsets.size(), named));
+        if (task.failure == null) {
+            return problems;
         }
-        if (task.failure != null) {
-            problems.add(
-                    "%s: %s; continue with --partition %d --from %d"
-                            .formatted(
-                                    name, task.failure, task.source.partition(), task.nextOffset));
+        problems.add(name + ": " + task.failure);
+        var resume = "--partition " + task.source.partition() + " --from ";
+        if (task.failedOffsets.isEmpty()) {
+            problems.add(name + ": to continue, run again with " + resume + task.nextOffset);
+            return problems;
         }
+        var named =
+                task.failedOffsets.stream()
+                        .limit(NAMED_OFFSETS_MAX)
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(", "));
+        problems.add(
+                "%s: %d record(s) failed, beginning with offset %s"
+                        .formatted(name, task.failedOffsets.size(), named));
+        problems.add(
+                "%s: to retry, run again with %s%d (later records that were sent are sent again)"
+                        .formatted(name, resume, task.failedOffsets.getFirst()));
+        problems.add(
+                "%s: to skip the failed records, run again with %s%d"
+                        .formatted(name, resume, task.nextOffset));
         return problems;
     }
 

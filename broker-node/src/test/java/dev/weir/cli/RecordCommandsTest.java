@@ -264,15 +264,41 @@ class RecordCommandsTest {
                 .createTopic(
                         new NewTopic("compacted", 1, 1, Map.of("cleanup.policy", "compact")),
                         false);
-        produce("unkeyed", "1\n2\n");
+        produce("unkeyed", "a:1\nb:2\n", "--key-separator", ":");
+        produce("unkeyed", "3\n");
+        produce("unkeyed", "c:4\n", "--key-separator", ":");
 
         assertThat(run("topic", "resend", "unkeyed", "compacted")).isEqualTo(1);
-        assertThat(run("topic", "resend", "unkeyed", "unkeyed")).isEqualTo(1);
 
         assertThat(err.toString())
                 .contains(
-                        "2 record(s) failed, beginning with offset 0, 1",
-                        "must not be the source topic");
-        assertThat(endOf("compacted", 0)).isZero();
+                        "the record has no key",
+                        "1 record(s) failed, beginning with offset 2",
+                        "to retry, run again with --partition 0 --from 2",
+                        "to skip the failed records, run again with --partition 0 --from 3");
+        assertThat(endOf("compacted", 0)).isEqualTo(2);
+        assertThat(run("topic", "resend", "unkeyed", "compacted", "--from", "3")).isZero();
+        assertThat(endOf("compacted", 0)).isEqualTo(3);
+    }
+
+    @Test
+    void resendRejectsInvalidTargetsAndRangesBeforeSending() throws IOException {
+        createTopic("origin", 1);
+        createTopic("untouched", 1);
+        produce("origin", "1\n2\n");
+
+        assertResendFails("there is no topic absent", "origin absent");
+        assertResendFails("there is no topic gone", "gone untouched");
+        assertResendFails("must not be the source topic", "untouched untouched --dry-run");
+        assertResendFails("must not be an internal topic", "origin __consumer_offsets");
+        assertResendFails("--from is -1", "origin untouched --from -1");
+        assertResendFails("--before is 1", "origin untouched --from 2 --before 1");
+
+        assertThat(endOf("untouched", 0)).isZero();
+    }
+
+    private void assertResendFails(String message, String arguments) {
+        assertThat(run(("topic resend " + arguments).split(" "))).as(arguments).isEqualTo(1);
+        assertThat(err.toString()).contains(message);
     }
 }

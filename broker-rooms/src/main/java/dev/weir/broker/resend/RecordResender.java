@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.RecordFilter;
 import dev.weir.client.ClientException;
+import dev.weir.client.ConfigScope;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -13,6 +14,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.name.TopicName;
 import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
@@ -75,15 +77,27 @@ public final class RecordResender implements AutoCloseable {
     /// Processes the beginning of the requested range, and blocks until that is done. Failures to
     /// read or send are reported in the result.
     ///
-    /// @throws ApiException `INVALID_REQUEST` for a negative offset, or if the target is the source
+    /// @throws ApiException `INVALID_REQUEST` for a negative offset, or see [#checkTarget]
     public ResendResult step(Request request) {
-        if (request.source.topic().equals(request.target)) {
-            throw new ApiException(ApiError.badField("target", "must not be the source topic"));
+        if (request.target != null) {
+            checkTarget(request.source.topic(), request.target);
         }
         if (request.fromOffset < 0) {
             throw new ApiException(ApiError.badField("fromOffset", "must be 0 or more"));
         }
         return new Step(request).run();
+    }
+
+    /// Checks the name of a target topic, but not that it exists.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if the target is the source or an internal topic
+    public static void checkTarget(String source, String target) {
+        if (source.equals(target)) {
+            throw new ApiException(ApiError.badField("target", "must not be the source topic"));
+        }
+        if (TopicName.isInternal(target)) {
+            throw new ApiException(ApiError.badField("target", "must not be an internal topic"));
+        }
     }
 
     private synchronized Producer producer() {
@@ -115,6 +129,7 @@ public final class RecordResender implements AutoCloseable {
 
         private long nextOffset;
         private int keylessPartition;
+        private boolean isTargetCompacted;
         private int matched;
         private int skipped;
         private long sentBytes;
@@ -132,6 +147,7 @@ public final class RecordResender implements AutoCloseable {
                 if (request.target != null) {
                     int partitions = client.admin().partitionsOf(request.target).size();
                     keylessPartition = request.source.partition() % partitions;
+                    isTargetCompacted = isCompacted(request.target);
                 }
                 reader.assign(request.source, StartPosition.at(nextOffset));
                 while (canContinue() && !isOutOfTime()) {
@@ -146,6 +162,14 @@ public final class RecordResender implements AutoCloseable {
                 failure = e.getMessage();
             }
             return awaitResult();
+        }
+
+        private boolean isCompacted(String topic) {
+            return client.admin().describeConfigs(new ConfigScope.Topic(topic)).stream()
+                    .anyMatch(
+                            config ->
+                                    config.name().equals("cleanup.policy")
+                                            && config.value().contains("compact"));
         }
 
         private boolean canContinue() {
@@ -199,6 +223,14 @@ public final class RecordResender implements AutoCloseable {
                 return;
             }
             var key = record.keyBytes();
+            if (key == null && isTargetCompacted) {
+                // The target would reject the whole batch, including records that have a key.
+                var message =
+                        "the record has no key, which the compacted topic %s requires"
+                                .formatted(request.target);
+                reject(record, new IllegalArgumentException(message));
+                return;
+            }
             var copy =
                     new ProducerRecord(
                             request.target,
@@ -211,9 +243,14 @@ public final class RecordResender implements AutoCloseable {
             try {
                 sends.put(record.offset(), producer().send(copy));
             } catch (ClientException e) {
-                sends.put(record.offset(), CompletableFuture.failedFuture(e));
-                hasRejectedRecord = true;
+                reject(record, e);
             }
+        }
+
+        /// Fails one record and ends the step.
+        private void reject(Record record, RuntimeException cause) {
+            sends.put(record.offset(), CompletableFuture.failedFuture(cause));
+            hasRejectedRecord = true;
         }
 
         private ResendResult awaitResult() {
