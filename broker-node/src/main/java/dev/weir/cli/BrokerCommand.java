@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.client.ConfigScope;
 import dev.weir.client.ConfigValue;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.Secret;
 
 import picocli.CommandLine;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /// `weir broker`: what holds for one node while the cluster runs.
 @Command(
@@ -96,6 +99,16 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                 paramLabel = "KEY",
                 description = "Back to what holds for the whole cluster.")
         private List<String> removed = List.of();
+
+        @Override
+        String invalidConfigHint() {
+            return Stream.concat(configs.keySet().stream(), removed.stream())
+                    .filter(key -> BrokerConfigKey.named(key).isPresent())
+                    .filter(key -> ConfigKeys.key(key).isEmpty())
+                    .findFirst()
+                    .map(key -> key + " can be set only in the node's file, and needs a restart")
+                    .orElseGet(super::invalidConfigHint);
+        }
 
         @Override
         void run(WeirClient client) {

@@ -178,6 +178,11 @@ abstract class ClientCommand implements Callable<Integer> {
         return "make it with 'weir topic create %s'".formatted(topic);
     }
 
+    /// What to do when a configuration key or value is rejected.
+    String invalidConfigHint() {
+        return "docs/configuration.md lists the keys";
+    }
+
     private String describe(ClientException.Refused e) {
         var topic = topicName();
         if (topic != null && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
@@ -207,7 +212,7 @@ abstract class ClientCommand implements Callable<Integer> {
                                     + " command again to go on with what has its name now";
                     case "UNKNOWN_GROUP" -> ": 'weir group list' shows those there are";
                     case "GROUP_NOT_EMPTY" -> ": 'weir group describe' shows them";
-                    case "INVALID_CONFIG" -> ": docs/configuration.md lists the keys";
+                    case "INVALID_CONFIG" -> ": " + invalidConfigHint();
                     default -> "";
                 };
         return e.getMessage() + " (" + e.reason() + ")" + cure;

@@ -40,6 +40,11 @@ final class GroupConfigCommand extends ClientCommand {
     private List<String> removed = List.of();
 
     @Override
+    String invalidConfigHint() {
+        return "docs/groups.md lists the keys";
+    }
+
+    @Override
     void run(WeirClient client) {
         var scope = new ConfigScope.Group(group);
         if (!configs.isEmpty() || !removed.isEmpty()) {

@@ -295,6 +295,8 @@ class GroupCommandTest {
         assertThat(removed.getAsJsonObject("configs").get(key).getAsString()).isEqualTo("45000");
         assertThat(run("group", "config", "configured", "--config", key + "=2000")).isNotZero();
         assertThat(err.toString())
-                .contains("must be greater than consumer.heartbeat.interval.ms (3000)");
+                .contains(
+                        "must be greater than consumer.heartbeat.interval.ms (3000)",
+                        "docs/groups.md");
     }
 }
