@@ -244,16 +244,13 @@ final class ConsumerGroup {
 
     private void beat(GroupEvent.Beat beat, GroupTurn turn) {
         var known = contents.member(beat.memberId());
-        boolean isOther =
-                beat.epoch()
-                        > known.filter(member -> !member.client().isSuspended())
-                                .map(MemberState::epoch)
-                                .orElse(0L);
-        boolean isActive = known.filter(member -> !member.client().isSuspended()).isPresent();
+        var active = known.filter(member -> !member.client().isSuspended());
         var refusal =
-                isOther
+                beat.epoch() > active.map(MemberState::epoch).orElse(0L)
                         ? Optional.of(
-                                isActive ? GroupRefusal.FENCED_EPOCH : GroupRefusal.UNKNOWN_MEMBER)
+                                active.isPresent()
+                                        ? GroupRefusal.FENCED_EPOCH
+                                        : GroupRefusal.UNKNOWN_MEMBER)
                         : known.isEmpty()
                                 ? enter(Beats.newcomer(beat), turn)
                                 : Optional.<GroupRefusal>empty();
