@@ -27,13 +27,11 @@ final class ProduceRules {
         this.sequences = sequences;
     }
 
-    /// Judges what depends on the topic's settings and on the in-sync set.
+    /// Checks the size of the in-sync set and the producer's sequence.
     ///
     /// @param isrCount committed in-sync replicas, the leader included
     /// @param isrMin members that acks=all demands
-    Decision decide(
-            ReplicaEvent.Produce produce, PartitionConfig config, int isrCount, int isrMin) {
-
+    Decision decide(ReplicaEvent.Produce produce, int isrCount, int isrMin) {
         if (produce.acks() == Acks.ALL && isrCount < isrMin) {
             return refuse(new ProduceOutcome.NotEnoughReplicas(isrCount, isrMin));
         }

@@ -62,7 +62,7 @@ final class Produces {
         }
         var committed = context.committed();
         var isrMin = committed.isrMin(context.config());
-        switch (rules.decide(produce, context.config(), committed.isr().size(), isrMin)) {
+        switch (rules.decide(produce, committed.isr().size(), isrMin)) {
             case ProduceRules.Decision.Refuse(ProduceOutcome outcome) ->
                     answer(produce.ticket(), outcome);
             case ProduceRules.Decision.Duplicate(long baseOffset, long maxTimestampMs) ->

@@ -237,12 +237,9 @@ class PartitionReplicaTest {
 
     @Test
     void theLargestTimestampLimitIsNone() {
-        var replica = leading();
-        replica.image(alone(1), new PartitionConfig(Durability.FSYNC, 1, Long.MAX_VALUE));
+        var config = new PartitionConfig(Durability.FSYNC, 1, Long.MAX_VALUE);
 
-        replica.produce("a", new BatchSummary(-1, (short) -1, -1, 1, Long.MAX_VALUE), Acks.LEADER);
-
-        assertThat(replica.receipt("a").baseOffset()).isZero();
+        assertThat(config.timestampMaxMs(1_000)).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
