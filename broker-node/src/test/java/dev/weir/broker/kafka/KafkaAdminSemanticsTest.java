@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestNode;
+import dev.weir.client.WeirClient;
 import dev.weir.kafka.Api;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -119,6 +121,31 @@ class KafkaAdminSemanticsTest {
         assertThatThrownBy(() -> results.get(invalid).get())
                 .hasCauseInstanceOf(OffsetOutOfRangeException.class);
         assertThat(results.get(valid).get().lowWatermark()).isZero();
+    }
+
+    @Test
+    void deleteRecordsCommitsValidPartitionsTogetherDespiteAnInvalidOne() throws Exception {
+        var bootstrap = "127.0.0.1:" + node.node().port();
+        var offsets = new HashMap<TopicPartition, RecordsToDelete>();
+        admin.createTopics(List.of(new NewTopic("together", 4, (short) 1))).all().get();
+        KafkaPrograms.produce(bootstrap, "together", 100, Map.of());
+        for (int partition = 0; partition < 4; partition++) {
+            offsets.put(
+                    new TopicPartition("together", partition),
+                    RecordsToDelete.beforeOffset(partition == 0 ? -1001 : 1));
+        }
+
+        var deletion = admin.deleteRecords(offsets).all();
+
+        assertThatThrownBy(deletion::get).hasCauseInstanceOf(OffsetOutOfRangeException.class);
+        try (var weir = WeirClient.connect(bootstrap)) {
+            assertThat(
+                            weir.admin().listChanges("together", 100).stream()
+                                    .map(change -> change.getMetadataOffset())
+                                    .distinct())
+                    .as("metadata changes: the creation and one deletion")
+                    .hasSize(2);
+        }
     }
 
     @Test

@@ -78,6 +78,13 @@ public final class RecordDeletions {
                 .thenApply(_ -> all.stream().map(PartitionDeletion::outcome).toList());
     }
 
+    /// Checks one partition as [#delete] does, without deleting anything.
+    ///
+    /// @throws ApiException if [#delete] would reject a request that includes it
+    public void validate(Wanted wanted, Caller caller) {
+        var _ = deletion(wanted, caller, StreamTimers.nowMs());
+    }
+
     private PartitionDeletion deletion(Wanted wanted, Caller caller, long deadlineMs) {
         var image = metadata.image();
         var topic = access.topic(image, wanted.partition.topic(), caller, Operation.DELETE);

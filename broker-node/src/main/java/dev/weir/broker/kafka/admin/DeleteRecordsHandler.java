@@ -54,9 +54,10 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
             }
         }
         var caller = Parts.caller(call, request.timeoutMs());
-        // Together they are one change of the metadata. What is wrong with one of them refuses all:
-        // then each is asked for alone.
-        new Parts<List<Part>, Boolean>(all -> delete(all, caller), (_, _) -> false)
+        // The valid partitions are one metadata change, which takes one round of the quorum. If
+        // that fails as a whole, each partition is requested alone.
+        new Parts<List<Part>, Boolean>(
+                        all -> delete(rejectInvalid(all, caller), caller), (_, _) -> false)
                 .then(
                         call,
                         List.of(parts),
@@ -82,6 +83,20 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
             }
         }
         return offsets;
+    }
+
+    /// Sets the error of each invalid partition and returns the others.
+    private List<Part> rejectInvalid(List<Part> parts, Caller caller) {
+        var valid = new ArrayList<Part>();
+        for (var part : parts) {
+            try {
+                records.validate(part.wanted(), caller);
+                valid.add(part);
+            } catch (ApiException e) {
+                refused(part, Refused.of(e));
+            }
+        }
+        return valid;
     }
 
     /// @throws ApiException if one of them cannot be asked for
