@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import java.util.HexFormat;
+
 /// Makes text from outside safe to print: no control character reaches a terminal or breaks a line.
 public final class Escape {
 
@@ -46,7 +48,7 @@ public final class Escape {
     private static void appendJson(StringBuilder out, char c) {
         if (isUnsafe(c) || Character.isSurrogate(c)) {
             // A lone surrogate has no UTF-8 form; a pair escaped by halves is valid JSON.
-            out.append("\\u%04x".formatted((int) c));
+            out.append("\\u").append(HexFormat.of().toHexDigits(c));
         } else {
             out.append(c);
         }
@@ -62,7 +64,7 @@ public final class Escape {
                 case '\t' -> out.append("\\t");
                 default -> {
                     if (isUnsafe(c)) {
-                        out.append("\\u%04x".formatted((int) c));
+                        out.append("\\u").append(HexFormat.of().toHexDigits(c));
                     } else {
                         out.append(c);
                     }
