@@ -186,8 +186,8 @@ final class OpenCall implements Call {
                     .addKeyValue("request", served.api())
                     .log(
                             "Closing the connection of a Kafka client: too many requests with long"
-                                + " lists are in progress. Request less at a time, or increase"
-                                + " WEIR_HEAP");
+                                    + " lists are in progress. Request less at a time, or increase"
+                                    + " WEIR_HEAP");
             disconnect("no memory for the parsed request");
             return;
         }
