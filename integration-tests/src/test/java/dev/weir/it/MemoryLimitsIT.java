@@ -63,8 +63,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -160,24 +162,57 @@ class MemoryLimitsIT {
     /// librdkafka sends up to a million requests without waiting for a response.
     @Test
     void acceptsMorePipelinedProduceBytesThanTheHeapWhileAFollowerIsPaused() throws IOException {
-        int requests = 600;
+        int requestsPerProducer = 15;
         int partition = createTopic("pipelined", 3, Map.of());
         var request = produce("pipelined", partition, 500_000);
-        var producer = open(LEADER, ApiKeys.PRODUCE, 9);
+        var producers = new ArrayList<KafkaSocket>();
 
         cluster.node(FOLLOWER).pause();
         try {
-            for (int i = 0; i < requests; i++) {
-                producer.send(request);
+            while (producers.size() < 40) {
+                producers.add(open(LEADER, ApiKeys.PRODUCE, 9));
+                for (int i = 0; i < requestsPerProducer; i++) {
+                    producers.getLast().send(request);
+                }
             }
         } finally {
             cluster.node(FOLLOWER).resume();
         }
 
-        for (int i = 0; i < requests; i++) {
-            assertThat(offsetOf(producer.receive(ProduceResponseData.class))).isEqualTo(i);
+        var offsets = new HashSet<Long>();
+        for (var producer : producers) {
+            for (int i = 0; i < requestsPerProducer; i++) {
+                offsets.add(offsetOf(producer.receive(ProduceResponseData.class)));
+            }
         }
+        assertThat(offsets).hasSize(producers.size() * requestsPerProducer);
         client.admin().deleteTopic("pipelined");
+    }
+
+    /// The node reads 8 MiB at a time, so the requests time out in four consecutive rounds.
+    @Test
+    void stopsReadingAProducerThatIsFarAheadOfTheFollowers() throws IOException {
+        int requests = 60;
+        int timeoutMs = 300;
+        int partition = createTopic("ahead", 3, Map.of());
+        var request = produce("ahead", partition, 500_000).setTimeoutMs(timeoutMs);
+        var producer = open(LEADER, ApiKeys.PRODUCE, 9);
+
+        long startNs = System.nanoTime();
+        cluster.node(FOLLOWER).pause();
+        try {
+            for (int i = 0; i < requests; i++) {
+                producer.send(request);
+            }
+            for (int i = 0; i < requests; i++) {
+                producer.receive(ProduceResponseData.class);
+            }
+        } finally {
+            cluster.node(FOLLOWER).resume();
+        }
+
+        assertThat(Duration.ofNanos(System.nanoTime() - startNs))
+                .isGreaterThan(Duration.ofMillis(4 * timeoutMs - 100));
     }
 
     @ParameterizedTest

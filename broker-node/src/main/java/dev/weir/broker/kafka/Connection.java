@@ -35,7 +35,8 @@ import java.util.function.Supplier;
 /// flushes. Any other waits until all before it are answered, and holds up what comes behind it.
 ///
 /// **Bound:** a connection is not read further while it waits for memory, for an answer that must
-/// come first, for [#OPEN_MAX] answers, or for its client to read.
+/// come first, for [#OPEN_MAX] answers or those to [#OPEN_BYTES_MAX] of requests, or for its client
+/// to read.
 ///
 /// **Threading:** its event loop.
 final class Connection extends ChannelDuplexHandler implements OpenStreams.Stream, OpenCall.Host {
@@ -43,6 +44,11 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
     private static final int OPEN_MAX = 1_024;
+
+    /// No further request is read while this many bytes of requests await their responses.
+    /// Otherwise one producer could run so far ahead of the followers that they leave the ISR.
+    private static final long OPEN_BYTES_MAX = 8 << 20;
+
     private static final int FLUSHES_MAX = 256;
 
     /// How often a connection is looked at that may have been given up.
@@ -63,6 +69,7 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
 
     private final FrameReader frames;
     private @Nullable OpenCall next;
+    private long openBytes;
     private boolean isHeldUp;
     private boolean isPumping;
     private boolean isStopping;
@@ -195,7 +202,9 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
     }
 
     private boolean isFull() {
-        return answers.count() >= OPEN_MAX || !at().channel().isWritable();
+        return answers.count() >= OPEN_MAX
+                || openBytes >= OPEN_BYTES_MAX
+                || !at().channel().isWritable();
     }
 
     private void whole(Frame whole) {
@@ -219,6 +228,7 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
         if (isAlone || isAmongPipelined) {
             next = null;
             open.add(call);
+            openBytes += call.sizeBytes();
             call.start(answers.add());
         }
     }
@@ -356,7 +366,9 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
 
     @Override
     public void answered(OpenCall call, OpenCall.Answer answer) {
-        open.remove(call);
+        if (open.remove(call)) {
+            openBytes -= call.sizeBytes();
+        }
         patience.active(StreamTimers.nowMs());
         answers.ready(at(), call.slot(), answer.parts(), answer.afterwards());
         if (isStopping) {

@@ -43,6 +43,10 @@ final class Frame {
         receivedBytes = Short.BYTES;
     }
 
+    int sizeBytes() {
+        return sizeBytes;
+    }
+
     RequestMemory memory() {
         return memory;
     }

@@ -80,6 +80,7 @@ final class OpenCall implements Call {
     private final Host host;
     private final Handlers.Served<?> served;
     private final RequestHeaderData header;
+    private final int sizeBytes;
     private final RequestMemory memory;
     private final CountedResponse counted;
     private final @Nullable OversizedProduce oversized;
@@ -107,6 +108,7 @@ final class OpenCall implements Call {
         this.served = served;
         this.header = header;
         this.body = body;
+        this.sizeBytes = frame.sizeBytes();
         this.memory = frame.memory();
         this.counted = new CountedResponse(host, served.api());
         this.oversized = frame.oversized();
@@ -149,6 +151,11 @@ final class OpenCall implements Call {
         }
         var header = new RequestHeaderData(accessor, api.requestHeaderVersion(version));
         return new OpenCall(host, served, header, accessor, frame, null);
+    }
+
+    /// The size of the request on the wire.
+    int sizeBytes() {
+        return sizeBytes;
     }
 
     boolean isPipelined() {
