@@ -21,6 +21,9 @@ class PlantedBugTest {
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.plants"));
     private static final long SEEDS_MAX = IS_ALL ? 10_000 : 200;
 
+    /// Seeds of classic groups are cheap, and a partly written generation is a rare event.
+    private static final long CLASSIC_SEEDS_MAX = 10_000;
+
     @Test
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
@@ -53,7 +56,8 @@ class PlantedBugTest {
     private static void search(Scenario scenario, Plant plant, List<String> unseen) {
         try {
             var startNs = System.nanoTime();
-            var found = PlantedCode.of(plant).firstViolation(scenario, SEEDS_MAX);
+            long seedsMax = scenario == Scenario.CLASSIC ? CLASSIC_SEEDS_MAX : SEEDS_MAX;
+            var found = PlantedCode.of(plant).firstViolation(scenario, seedsMax);
             var line =
                     "planted: "
                             + plant.name()
