@@ -178,7 +178,7 @@ abstract class ClientCommand implements Callable<Integer> {
         return "make it with 'weir topic create %s'".formatted(topic);
     }
 
-    /// What to do when a configuration key or value is rejected.
+    /// The remedy for a rejected configuration key or value.
     String invalidConfigHint() {
         return "docs/configuration.md lists the keys";
     }

@@ -4,7 +4,7 @@ package dev.weir.metadata.name;
 import java.util.Comparator;
 import java.util.UUID;
 
-/// What a configuration value is for. Ordered: cluster, brokers by id, topics by id, groups by
+/// The scope of a configuration value. Ordered: cluster, brokers by id, topics by id, groups by
 /// name.
 public sealed interface ConfigScope extends Comparable<ConfigScope> {
 
