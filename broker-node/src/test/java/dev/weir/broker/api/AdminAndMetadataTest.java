@@ -242,7 +242,7 @@ class AdminAndMetadataTest {
                 refusal(
                         () ->
                                 client.metadata()
-                                        .withDeadlineAfter(2, TimeUnit.SECONDS)
+                                        .withDeadlineAfter(4, TimeUnit.SECONDS)
                                         .listTopics(request));
 
         assertThat(refused.reason()).isEqualTo(ErrorReason.METADATA_OFFSET_NOT_REACHED);

@@ -17,6 +17,14 @@ class CallerTest {
     }
 
     @Test
+    void shortDeadlinesLeaveALargerMarginForTheResponse() {
+        var caller = TestCallers.client("anna", 10_000);
+
+        assertThat(caller.timeLeftMs(4_000, 100_000)).isEqualTo(5_000);
+        assertThat(caller.timeLeftMs(8_000, 100_000)).isEqualTo(1_500);
+    }
+
+    @Test
     void whoSetsNoDeadlineWaitsAsLongAsTheWorkMayTake() {
         assertThat(TestCallers.ANONYMOUS.timeLeftMs(10_000, 3_000)).isEqualTo(3_000);
     }

@@ -22,15 +22,24 @@ public record Caller(
     /// The deadline of callers that wait for ever.
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
-    /// How long work for this caller may take: a little less than until the caller gives up, so
-    /// that it hears why, and at most this long.
+    private static final long RESPONSE_MARGIN_MS = 1_000;
+
+    /// Returns the timeout for work on this request: the time until the caller's deadline less a
+    /// margin, capped at `mostMs`. Returns `mostMs` if there is no deadline.
     ///
-    /// @param nowMs monotonic
-    /// @return at least 1
+    /// The margin leaves time to deliver an error before the caller gives up. It is a quarter of
+    /// the remaining time up to one second, and at least a tenth: a busy machine needs several
+    /// hundred milliseconds for the response however short the deadline is.
+    ///
+    /// @param nowMs monotonic time
+    /// @return milliseconds, at least 1
     public long timeLeftMs(long nowMs, long mostMs) {
-        return deadlineMs == NO_DEADLINE
-                ? mostMs
-                : Math.min(mostMs, Math.max(1, (deadlineMs - nowMs) * 9 / 10));
+        if (deadlineMs == NO_DEADLINE) {
+            return mostMs;
+        }
+        long remainingMs = deadlineMs - nowMs;
+        long marginMs = Math.max(remainingMs / 10, Math.min(remainingMs / 4, RESPONSE_MARGIN_MS));
+        return Math.min(mostMs, Math.max(1, remainingMs - marginMs));
     }
 
     /// The same caller, who gives up at this time at the latest.
