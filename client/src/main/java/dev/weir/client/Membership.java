@@ -51,9 +51,6 @@ final class Membership {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /// For a node to say that it is there.
-    private static final long ANSWER_MS = 1_000;
-
     private final ConsumerConfig config;
     private final Nodes nodes;
     private final Duration commitTimeout;
@@ -235,7 +232,7 @@ final class Membership {
         }
         var node = call.node;
         MetadataServiceGrpc.newStub(nodes.channel(node))
-                .withDeadlineAfter(ANSWER_MS, TimeUnit.MILLISECONDS)
+                .withInterceptors(nodes.lookupDeadline())
                 .getServerInfo(
                         GetServerInfoRequest.getDefaultInstance(),
                         new StreamObserver<>() {

@@ -4,13 +4,16 @@ package dev.weir.client;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.client.core.LookupTimeout;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +61,7 @@ final class Nodes implements AutoCloseable {
     private final Set<String> suspected = ConcurrentHashMap.newKeySet();
     private final Predicate<String> isOutOfReach;
     private final Waits waits = new Waits();
+    private final LookupTimeout lookupTimeout = new LookupTimeout();
     private final HomeCluster home;
     private volatile List<String> entries;
     private volatile int current;
@@ -96,6 +100,16 @@ final class Nodes implements AutoCloseable {
 
     Waits waits() {
         return waits;
+    }
+
+    /// Returns an interceptor that sets the deadline of a short metadata call, see [LookupTimeout].
+    ClientInterceptor lookupDeadline() {
+        return new LookupDeadline(lookupTimeout, Long.MAX_VALUE);
+    }
+
+    /// Like [#lookupDeadline()], with a deadline of at most `limit`.
+    ClientInterceptor lookupDeadline(Duration limit) {
+        return new LookupDeadline(lookupTimeout, limit.toNanos());
     }
 
     /// A node that can be asked anything: the same one until it fails.

@@ -39,9 +39,6 @@ import java.util.concurrent.TimeUnit;
 /// which run on the connection's event loop and only post.
 final class ProducerWire implements SenderLoop.Wire {
 
-    /// A node that does not say within this who leads is not worth waiting for.
-    private static final long LOOKUP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
-
     private final Nodes nodes;
     private final Duration requestTimeout;
     private final dev.weir.api.v1.Acks acks;
@@ -159,7 +156,11 @@ final class ProducerWire implements SenderLoop.Wire {
 
                     @Override
                     void failed(ClientException failure) {
-                        var refusal = refusal(address, failure);
+                        // Older nodes report a lost response of the controller as final.
+                        var refusal =
+                                failure.reason().equals("CHANGE_OUTCOME_UNKNOWN")
+                                        ? null
+                                        : refusal(address, failure);
                         loop.post((core, nowNs) -> core.onIdentityRefused(refusal, nowNs));
                     }
                 });
@@ -174,7 +175,7 @@ final class ProducerWire implements SenderLoop.Wire {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(Descriptions.topicRef(topic)).build();
         MetadataServiceGrpc.newStub(channel)
-                .withDeadlineAfter(lookupTimeoutNs(), TimeUnit.NANOSECONDS)
+                .withInterceptors(nodes.lookupDeadline(requestTimeout))
                 .describeTopic(
                         request,
                         new Answer<DescribeTopicResponse>() {
@@ -261,10 +262,6 @@ final class ProducerWire implements SenderLoop.Wire {
         return stub.withDeadlineAfter(requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private long lookupTimeoutNs() {
-        return Math.min(requestTimeout.toNanos(), LOOKUP_TIMEOUT_NS);
-    }
-
     /// One answer or one failure.
     private abstract static class Answer<T> implements StreamObserver<T> {
 
@@ -314,7 +311,7 @@ final class ProducerWire implements SenderLoop.Wire {
             var channel = nodes.channel(node);
             channel.resetConnectBackoff();
             MetadataServiceGrpc.newStub(channel)
-                    .withDeadlineAfter(lookupTimeoutNs(), TimeUnit.NANOSECONDS)
+                    .withInterceptors(nodes.lookupDeadline(requestTimeout))
                     .getServerInfo(
                             GetServerInfoRequest.getDefaultInstance(),
                             new Answer<GetServerInfoResponse>() {

@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 final class SilenceWatch {
 
     private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
-    private static final long TIMEOUT_MS = 1_000;
 
     private final Nodes nodes;
     private final Queue<DescribeTopicResponse> answers = new ConcurrentLinkedQueue<>();
@@ -77,7 +76,7 @@ final class SilenceWatch {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(Descriptions.topicRef(topic)).build();
         MetadataServiceGrpc.newStub(nodes.channel(address))
-                .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .withInterceptors(nodes.lookupDeadline())
                 .describeTopic(
                         request,
                         new StreamObserver<>() {

@@ -40,7 +40,8 @@ final class StatusMapping {
             return toException(status);
         }
         return switch (code) {
-            case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN ->
+            // A node's own INTERNAL has details. Without them it is a stream that broke in transit.
+            case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
                     new ClientException.Unreachable(
                             code + ": " + io.grpc.Status.fromThrowable(failure).getDescription(),
                             failure);

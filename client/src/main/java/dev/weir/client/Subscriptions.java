@@ -3,10 +3,14 @@ package dev.weir.client;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.NearerReplica;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.client.core.ReadCursor;
+
+import io.grpc.Channel;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -315,10 +319,19 @@ final class Subscriptions {
             return known;
         }
         topics.put(name, Optional.empty());
-        var topic = Optional.of(lookups.ask(any -> lookups.describeTopic(any, name)));
+        var topic = Optional.of(lookups.ask(any -> describeTopic(any, name)));
         topics.put(name, topic);
         learned(Descriptions.partitions(topic.get()));
         return topic;
+    }
+
+    private DescribeTopicResponse describeTopic(Channel node, String name) {
+        return MetadataServiceGrpc.newBlockingStub(node)
+                .withInterceptors(nodes.lookupDeadline())
+                .describeTopic(
+                        DescribeTopicRequest.newBuilder()
+                                .setTopic(Descriptions.topicRef(name))
+                                .build());
     }
 
     /// Whether a description is of the topic that is read.

@@ -69,6 +69,10 @@ final class FakeNode implements AutoCloseable {
     final Map<String, List<FakePartition>> topics = new ConcurrentHashMap<>();
     final Queue<Seen> seen = new ConcurrentLinkedQueue<>();
     final AtomicInteger overruns = new AtomicInteger();
+
+    /// Each fails one `InitProducer` call.
+    final Queue<Throwable> initProducerFailures = new ConcurrentLinkedQueue<>();
+
     final AtomicLong nextProducerId = new AtomicLong(1_000);
     final AtomicInteger nextEpoch = new AtomicInteger();
     final FakeFetchService fetch = new FakeFetchService(this);
@@ -253,6 +257,11 @@ final class FakeNode implements AutoCloseable {
         @Override
         public void initProducer(
                 InitProducerRequest request, StreamObserver<InitProducerResponse> answer) {
+            var failure = initProducerFailures.poll();
+            if (failure != null) {
+                answer.onError(failure);
+                return;
+            }
             var response =
                     request.hasProducerId()
                             ? InitProducerResponse.newBuilder()

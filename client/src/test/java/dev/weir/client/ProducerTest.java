@@ -4,9 +4,15 @@ package dev.weir.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Any;
+import com.google.rpc.ErrorInfo;
+
 import dev.weir.client.FakeNode.Reaction;
 import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
+
+import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,6 +102,30 @@ class ProducerTest {
         assertThat(node.partition("t", 0).values()).isEqualTo(numbers(2_000));
         assertThat(node.seen).extracting(FakeNode.Seen::epoch).containsOnly(0);
         assertThat(new HashSet<>(node.seen)).hasSizeLessThan(node.seen.size());
+    }
+
+    @Test
+    void transientInitProducerFailuresAreRetried() throws Exception {
+        var unknown =
+                ErrorInfo.newBuilder()
+                        .setDomain("weir")
+                        .setReason("CHANGE_OUTCOME_UNKNOWN")
+                        .build();
+        node.initProducerFailures.add(
+                StatusProto.toStatusRuntimeException(
+                        com.google.rpc.Status.newBuilder()
+                                .setCode(Status.Code.ABORTED.value())
+                                .addDetails(Any.pack(unknown))
+                                .build()));
+        node.initProducerFailures.add(
+                Status.INTERNAL
+                        .withDescription("Encountered end-of-stream mid-frame")
+                        .asException());
+
+        try (var producer = client.producer(QUICK)) {
+            assertThat(send(producer, "t", 1).getFirst().get().offset()).isZero();
+        }
+        assertThat(node.initProducerFailures).isEmpty();
     }
 
     @Test

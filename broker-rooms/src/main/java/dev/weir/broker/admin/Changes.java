@@ -47,7 +47,10 @@ record Changes(MetadataSource metadata, AssignedOffset followed) {
                 .thenCompose(
                         outcome -> {
                             if (!(outcome instanceof CommandOutcome.Committed done)) {
-                                throw new ApiException(ControllerErrors.of(outcome));
+                                throw new ApiException(
+                                        command.isRepeatable()
+                                                ? ControllerErrors.ofRepeatable(outcome)
+                                                : ControllerErrors.of(outcome));
                             }
                             long offset = done.metadataOffset();
                             var changed = new Changed<>(result.cast(done.result()), offset);

@@ -12,6 +12,7 @@ import dev.weir.metadata.controller.wire.OutcomeCodec;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -27,6 +28,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// One command's way to the controller: tried here or there until it is answered, or may have been
 /// carried out, or its time is over.
@@ -46,8 +48,10 @@ final class Submission {
     /// Hints followed in a row without a pause: two nodes may each believe in the other.
     private static final int HOPS_MAX = 3;
 
-    /// How long a question that may be repeated waits for one node, which may stand still.
-    private static final long ATTEMPT_MS = 1_000;
+    /// How often a repeatable command checks whether the node that it waits for is still the
+    /// leader. A slow leader is given all the time: a new attempt would only queue behind the
+    /// first.
+    private static final long LEADER_CHECK_MS = 500;
 
     private final ControllerAccess access;
     private final ScheduledExecutorService timer;
@@ -79,13 +83,13 @@ final class Submission {
             answer.complete(new CommandOutcome.NotController(target));
             return;
         }
-        long waitMs = command.isRepeatable() ? Math.min(leftMs, ATTEMPT_MS) : leftMs;
+
         var local = access.local();
         if (target.isEmpty() || target.getAsInt() == access.nodeId()) {
             if (local == null) {
                 ended(target, new CommandOutcome.NotController(OptionalInt.empty()));
             } else {
-                local.submit(command, Duration.ofMillis(waitMs))
+                local.submit(command, Duration.ofMillis(leftMs))
                         .thenAccept(outcome -> ended(OptionalInt.of(access.nodeId()), outcome));
             }
             return;
@@ -94,7 +98,7 @@ final class Submission {
         if (channel == null) {
             ended(target, new CommandOutcome.NotController(OptionalInt.empty()));
         } else {
-            call(channel, target, waitMs);
+            call(channel, target, leftMs);
         }
     }
 
@@ -109,8 +113,10 @@ final class Submission {
                         .setTimeoutMs(Math.toIntExact(Math.min(waitMs, 60_000)))
                         .setCommand(CommandCodec.encode(command))
                         .build();
+        var call = channel.newCall(ControllerServiceGrpc.getSubmitMethod(), options);
+        var done = new AtomicBoolean();
         ClientCalls.asyncUnaryCall(
-                channel.newCall(ControllerServiceGrpc.getSubmitMethod(), options),
+                call,
                 request,
                 new StreamObserver<SubmitResponse>() {
                     private @Nullable SubmitResponse response;
@@ -122,14 +128,47 @@ final class Submission {
 
                     @Override
                     public void onError(Throwable failure) {
+                        done.set(true);
                         ended(target, failed(sent, failure));
                     }
 
                     @Override
                     public void onCompleted() {
+                        done.set(true);
                         ended(target, understood(response));
                     }
                 });
+        if (command.isRepeatable()) {
+            cancelIfLeaderChanges(call, target, access.leader().get(), done);
+        }
+    }
+
+    /// @param knownLeader this node's view at the start of the call, which a hint may have
+    ///   overruled
+    private void cancelIfLeaderChanges(
+            ClientCall<?, ?> call,
+            OptionalInt target,
+            OptionalInt knownLeader,
+            AtomicBoolean done) {
+        Runnable check =
+                () -> {
+                    if (done.get()) {
+                        return;
+                    }
+                    var leader = access.leader().get();
+                    if (leader.isPresent()
+                            && !leader.equals(target)
+                            && !leader.equals(knownLeader)) {
+                        call.cancel("node " + leader.getAsInt() + " is the leader now", null);
+                    } else {
+                        cancelIfLeaderChanges(call, target, knownLeader, done);
+                    }
+                };
+        try {
+            var _ = timer.schedule(check, LEADER_CHECK_MS, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException closing) {
+            call.cancel("this node is stopping", closing);
+        }
     }
 
     private static CommandOutcome failed(Sent sent, Throwable failure) {

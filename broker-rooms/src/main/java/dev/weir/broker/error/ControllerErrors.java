@@ -9,6 +9,18 @@ public final class ControllerErrors {
 
     private ControllerErrors() {}
 
+    /// Returns the error for a failed command that is safe to submit twice. An unknown outcome is
+    /// retriable for such a command.
+    ///
+    /// @throws IllegalStateException if the command was carried out
+    public static ApiError ofRepeatable(CommandOutcome outcome) {
+        return outcome instanceof CommandOutcome.Unknown(var reason)
+                ? ApiError.of(
+                        ErrorReason.NO_CONTROLLER,
+                        "the controller did not respond (" + reason + "); retry the request")
+                : of(outcome);
+    }
+
     /// The refusal of a command.
     ///
     /// @throws IllegalStateException if the command was carried out

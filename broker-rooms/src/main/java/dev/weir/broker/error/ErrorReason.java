@@ -240,7 +240,10 @@ public enum ErrorReason {
             "Members own what was to be changed or forgotten.",
             "Stop the group's members first; `weir group describe` shows them."),
     NO_CONTROLLER(
-            Retry.YES, "No controller is active now.", "Repeat after the delay in `RetryInfo`."),
+            Retry.YES,
+            "No controller is active now, or it did not respond to a request that is safe to"
+                + " retry.",
+            "Repeat after the delay in `RetryInfo`."),
     CHANGE_OUTCOME_UNKNOWN(
             Retry.NO,
             "The controller was lost while it decided a change: it may or may not have been made.",

@@ -122,7 +122,7 @@ public record GroupRoutes(
         return ApiError.of(
                 ErrorReason.NOT_COORDINATOR,
                 "the topic of groups cannot be created now: "
-                        + ControllerErrors.of(outcome).message()
+                        + ControllerErrors.ofRepeatable(outcome).message()
                         + "; repeat");
     }
 }

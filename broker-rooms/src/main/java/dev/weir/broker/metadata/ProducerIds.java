@@ -28,6 +28,11 @@ public final class ProducerIds {
 
     private static final int WAITING_MAX = 10_000;
 
+    /// The timeout doubles with each unanswered request, up to this many times. Every request
+    /// allocates a new block, so a controller that is slower than the timeout would never deliver
+    /// one.
+    private static final int TIMEOUT_DOUBLINGS_MAX = 3;
+
     private final ControllerGateway gateway;
     private final int nodeId;
     private final UUID incarnation;
@@ -37,6 +42,7 @@ public final class ProducerIds {
     private long next;
     private long end;
     private boolean asking;
+    private volatile int timeoutDoublings;
 
     /// What one caller gets.
     public sealed interface Answer {
@@ -55,7 +61,7 @@ public final class ProducerIds {
     }
 
     /// @param incarnation of this process, as registered
-    /// @param timeout how long one question to the controller may take
+    /// @param timeout how long the first request to the controller may take
     public ProducerIds(ControllerGateway gateway, int nodeId, UUID incarnation, Duration timeout) {
         this.gateway = gateway;
         this.nodeId = nodeId;
@@ -109,7 +115,9 @@ public final class ProducerIds {
     }
 
     private void ask() {
-        gateway.submit(new ControllerCommand.AllocateProducerIds(nodeId, incarnation), timeout)
+        gateway.submit(
+                        new ControllerCommand.AllocateProducerIds(nodeId, incarnation),
+                        timeout.multipliedBy(1L << timeoutDoublings))
                 .thenAccept(this::onBlock);
     }
 
@@ -125,6 +133,10 @@ public final class ProducerIds {
                 end = first + count;
                 given = true;
             }
+            timeoutDoublings =
+                    outcome instanceof CommandOutcome.Unknown
+                            ? Math.min(TIMEOUT_DOUBLINGS_MAX, timeoutDoublings + 1)
+                            : 0;
             while (!waiting.isEmpty() && (!given || next < end)) {
                 var receiver = waiting.remove();
                 var answer = given ? give() : new Answer.Failed(outcome);

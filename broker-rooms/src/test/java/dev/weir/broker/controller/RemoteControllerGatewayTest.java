@@ -179,6 +179,29 @@ class RemoteControllerGatewayTest {
     }
 
     @Test
+    void repeatableCommandWaitsForSlowController() {
+        lead(2);
+        controller(2).delayMs = 1_200;
+
+        assertThat(submit(QUESTION, Duration.ofSeconds(60)))
+                .isInstanceOf(CommandOutcome.Committed.class);
+        assertThat(controller(2).commands).containsExactly(QUESTION);
+    }
+
+    @Test
+    void repeatableCommandLeavesHungControllerWhenAnotherNodeLeads() {
+        lead(2);
+        controller(2).isMute = true;
+        var answer = gateway.submit(QUESTION, Duration.ofSeconds(60)).toCompletableFuture();
+        await(() -> controller(2).commands.size() == 1);
+
+        lead(3);
+
+        assertThat(answer.join()).isInstanceOf(CommandOutcome.Committed.class);
+        assertThat(controller(3).commands).containsExactly(QUESTION);
+    }
+
+    @Test
     void aNodeThatDoesNotKnowACommandRefusesItAndSaysWhy() {
         lead(2);
         var newer = SubmitRequest.newBuilder().setTimeoutMs(1_000);

@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// One node's controller: decides while it is told that it leads, and remembers what it heard.
@@ -25,6 +26,7 @@ final class ScriptedController implements ControllerGateway {
     final AtomicInteger beats = new AtomicInteger();
     volatile boolean isActive;
     volatile boolean isMute;
+    volatile long delayMs;
 
     @Override
     public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
@@ -35,8 +37,11 @@ final class ScriptedController implements ControllerGateway {
         commands.add(command);
         return isMute
                 ? new CompletableFuture<>()
-                : CompletableFuture.completedStage(
-                        new CommandOutcome.Committed(new CommandResult.Done(), 0));
+                : new CompletableFuture<CommandOutcome>()
+                        .completeOnTimeout(
+                                new CommandOutcome.Committed(new CommandResult.Done(), 0),
+                                delayMs,
+                                TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 class ProducerIdsTest {
 
     private final ArrayDeque<CompletableFuture<CommandOutcome>> asked = new ArrayDeque<>();
+    private final List<Duration> timeouts = new ArrayList<>();
     private final ProducerIds ids =
             new ProducerIds(new Gateway(), 1, UUID.randomUUID(), Duration.ofSeconds(1));
     private final List<Answer> answers = new ArrayList<>();
@@ -55,6 +56,19 @@ class ProducerIdsTest {
         assertThat(answers).hasSize(2).hasOnlyElementsOfType(Answer.Failed.class);
         ids.fresh(answers::add);
         assertThat(asked).hasSize(1);
+    }
+
+    @Test
+    void timeoutDoublesWhileTheControllerIsTooSlow() {
+        for (int i = 0; i < 5; i++) {
+            ids.fresh(answers::add);
+            asked.remove().complete(new CommandOutcome.Unknown("no response"));
+        }
+        ids.fresh(answers::add);
+        asked.remove().complete(block(7, 1));
+        ids.fresh(answers::add);
+
+        assertThat(timeouts).map(Duration::toSeconds).containsExactly(1L, 2L, 4L, 8L, 8L, 8L, 1L);
     }
 
     @Test
@@ -92,6 +106,7 @@ class ProducerIdsTest {
         public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
             var answer = new CompletableFuture<CommandOutcome>();
             asked.add(answer);
+            timeouts.add(timeout);
             return answer;
         }
 

@@ -25,6 +25,10 @@ public final class GroupMember<C> {
     /// A node that does not take a member in within this is left for another.
     private static final long JOIN_TIMEOUT_NS = 5_000_000_000L;
 
+    /// The join timeout doubles with each consecutive expiry up to this value, because a
+    /// coordinator with a slow disk needs as long for every attempt.
+    private static final long JOIN_TIMEOUT_MAX_NS = 4 * JOIN_TIMEOUT_NS;
+
     /// Silence after which a node may hang: far below what a group waits for a member.
     private static final long SILENCE_NS = 2_000_000_000L;
 
@@ -78,6 +82,8 @@ public final class GroupMember<C> {
     /// When to open a stream, or to give up the one that has not brought an assignment.
     private long actAtNs;
 
+    private long joinTimeoutNs = JOIN_TIMEOUT_NS;
+
     /// A member that has not joined yet; it does with the first [#onTick].
     ///
     /// @param commitTimeoutNs how long a commit is tried
@@ -95,12 +101,13 @@ public final class GroupMember<C> {
         boolean isDue = !isJoined && mayJoin() && nowNs - actAtNs >= 0;
         if (isDue && isOpen) {
             isOpen = false;
+            joinTimeoutNs = Math.min(JOIN_TIMEOUT_MAX_NS, 2 * joinTimeoutNs);
             leaveGhost(nowNs);
             effects.add(new MemberEffect.GiveUpStream<>());
         }
         if (isDue) {
             isOpen = true;
-            actAtNs = nowNs + JOIN_TIMEOUT_NS;
+            actAtNs = nowNs + joinTimeoutNs;
             effects.add(new MemberEffect.OpenStream<>(++streamId, memberId));
         }
         if (isJoined && !isAsked && nowNs - heardAtNs >= SILENCE_NS) {
@@ -129,6 +136,7 @@ public final class GroupMember<C> {
         isAsked = false;
         heardAtNs = nowNs;
         backoff.reset();
+        joinTimeoutNs = JOIN_TIMEOUT_NS;
         memberId = next.memberId();
         newest = next;
         isAcknowledged = false;

@@ -221,14 +221,20 @@ public final class ProducerCore<C> {
         return take();
     }
 
-    /// No producer identity was given.
+    /// Handles a failed request for a producer identity. The request is repeated in either case, so
+    /// the producer recovers when the cause is gone (as in Kafka since KAFKA-13668).
     ///
-    /// @param refusal why there is no sense in asking again; `null`: ask again later
+    /// @param refusal a non-retriable error, which fails the batches that wait for the identity
+    ///   now; `null` if the error is retriable
     public List<ProducerEffect<C>> onIdentityRefused(
             @Nullable RuntimeException refusal, long nowNs) {
         identity.notGiven(refusal == null, nowNs);
         if (refusal != null && !identity.refusedForGood()) {
-            fail(refusal);
+            for (var sends : List.copyOf(active)) {
+                if (lacksIdentity(sends)) {
+                    answers.failAll(sends, refusal);
+                }
+            }
         }
         pump(nowNs);
         return take();
@@ -327,7 +333,7 @@ public final class ProducerCore<C> {
             return true;
         }
         var current = identity.current();
-        if (current == null || (sends.needsIdentity() && current.equals(sends.identity()))) {
+        if (current == null || lacksIdentity(sends)) {
             if (identity.ask(nowNs)) {
                 effects.add(new ProducerEffect.TakeIdentity<>(identity.predecessor()));
             }
@@ -337,6 +343,11 @@ public final class ProducerCore<C> {
             sends.renew(current);
         }
         return true;
+    }
+
+    private boolean lacksIdentity(PartitionSends<C> sends) {
+        var current = identity.current();
+        return current == null || (sends.needsIdentity() && current.equals(sends.identity()));
     }
 
     private void ask(String topic, long nowNs) {

@@ -70,6 +70,19 @@ class GroupMemberTest {
     }
 
     @Test
+    void joinTimeoutDoublesWhileJoinsExpire() {
+        passMs(0);
+        passMs(5_000);
+        effects.clear();
+
+        passMs(9_999);
+        assertThat(effects).isEmpty();
+        passMs(1);
+
+        assertThat(effects).containsExactly(new GiveUpStream<>(), new OpenStream<>(3, ""));
+    }
+
+    @Test
     void aNodeThatFallsSilentIsAskedAndLeftWhenItDoesNotAnswer() {
         joined(A);
         passMs(1_000);

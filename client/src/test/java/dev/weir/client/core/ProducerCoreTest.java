@@ -225,6 +225,42 @@ class ProducerCoreTest {
     }
 
     @Test
+    void refusedProducerIdFailsWaitingBatchesButNotLaterOnes() {
+        bring(batch(1));
+        identities();
+        keep(core.onIdentityRefused(CAUSE, nowNs));
+        assertThat(failed()).hasSize(1);
+
+        passSeconds(1);
+        bring(batch(1));
+        assertThat(identities()).containsExactly(new TakeIdentity<>(null));
+        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
+        keep(core.onStreamOpened(1, CREDIT_BYTES, nowNs));
+
+        assertThat(failed()).isEmpty();
+        assertThat(sequences(sends())).containsExactly(0);
+    }
+
+    @Test
+    void runningProducerRecoversAfterNewEpochAndNewIdWereRefused() {
+        open();
+        bring(batch(1));
+        answer(sends().getFirst(), new ProduceOutcome.Refused(CAUSE));
+        for (int i = 0; i < 3; i++) {
+            assertThat(identities()).hasSize(1);
+            keep(core.onIdentityRefused(CAUSE, nowNs));
+            passSeconds(1);
+        }
+        failed();
+
+        bring(batch(1));
+        keep(core.onIdentity(new ProducerIdentity(10, (short) 0), nowNs));
+
+        assertThat(failed()).isEmpty();
+        assertThat(sequences(sends())).containsExactly(0);
+    }
+
+    @Test
     void nothingIsSentBeyondTheCredit() {
         bring(batch(1));
         keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));

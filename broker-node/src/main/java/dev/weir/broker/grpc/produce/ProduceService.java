@@ -132,7 +132,7 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
                                             "another instance of this producer has epoch " + last)
                                     .with("epoch", last));
             case ProducerIds.Answer.Failed(var outcome) ->
-                    refuse(answer, ControllerErrors.of(outcome));
+                    refuse(answer, ControllerErrors.ofRepeatable(outcome));
             case ProducerIds.Answer.Busy() ->
                     refuse(
                             answer,
