@@ -23,6 +23,7 @@ import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.problem.NodeProblems;
 import dev.weir.broker.replication.LateLinks;
 import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.Authorizer;
@@ -77,6 +78,7 @@ public final class BrokerNode implements AutoCloseable {
     private final NodeState state = new NodeState();
     private final NodeMetrics metrics = new NodeMetrics();
     private final AssignedOffset followed = new AssignedOffset();
+    private final NodeProblems problems = new NodeProblems();
     private final GcMonitor gc = new GcMonitor();
     private final StopOrder parts = new StopOrder();
     private final NodeServices.Budgets budgets;
@@ -146,6 +148,11 @@ public final class BrokerNode implements AutoCloseable {
         return metrics.scrape();
     }
 
+    /// The registry of this node's problems, which appear in the cluster's health.
+    public NodeProblems problems() {
+        return problems;
+    }
+
     /// Stops in order; returns when everything is synced and closed. A second call does nothing.
     @Override
     public synchronized void close() {
@@ -191,7 +198,7 @@ public final class BrokerNode implements AutoCloseable {
         links.readFrom(new CopyReads(forwarding(metadata.channels(), replication))::read);
         NodeGauges.register(
                 metrics, new NodeGauges.Sources(state, data, source, followed, workAge, gc));
-        services = services(data, source, forwarding(metadata.channels(), replication));
+        services = services(data, source, forwarding(metadata.channels(), replication), workAge);
         parts.add(Part.SERVICES, services::close);
         NodeGauges.registerBudgets(metrics, services.budgets());
         var watch = new ProcessWatch(loop, replication::follow);
@@ -256,7 +263,7 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     private NodeServices services(
-            DataDirectories data, MetadataSource metadata, PeerChannels peers) {
+            DataDirectories data, MetadataSource metadata, PeerChannels peers, WorkAge workAge) {
         var incarnation = data.start().incarnation();
         var producerIds =
                 new ProducerIds(
@@ -290,6 +297,8 @@ public final class BrokerNode implements AutoCloseable {
                         data.partitions(),
                         followed,
                         data::oldestFlushMs,
+                        workAge,
+                        problems,
                         gc::isOverloaded,
                         producerIds,
                         groups,

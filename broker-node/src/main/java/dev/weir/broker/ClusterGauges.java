@@ -1,117 +1,144 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.explain.core.ClusterHealth;
+import dev.weir.broker.health.HealthService;
+import dev.weir.broker.health.core.ClusterFinding;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.health.core.ClusterHealth;
+import dev.weir.broker.health.core.ClusterHealth.Counts;
+import dev.weir.broker.health.core.ClusterHealth.Lag;
+import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.survey.SurveyRoom;
-import dev.weir.broker.survey.core.GroupLag;
-import dev.weir.turns.StreamTimers;
+import dev.weir.broker.survey.DiskSpace;
+import dev.weir.broker.survey.core.NodeReport.Directory;
 
-import org.jspecify.annotations.Nullable;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 
-import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.function.ToDoubleFunction;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
-/// What the whole cluster shows in the active controller's gauges, and how much room this node has.
-/// Looked at while somebody scrapes, and never more than once a second.
+/// Exports the result of the health evaluation, and this node's free disk space, as gauges.
+///
+/// Only the active controller evaluates, and only when it is scraped. Unknown values are NaN.
+/// Thread-safe.
 final class ClusterGauges {
 
-    private static final long FRESH_MS = 1_000;
+    /// Half of Prometheus' default scrape timeout.
+    private static final long TIMEOUT_MS = 5_000;
 
     private final MetadataSource metadata;
-    private final SurveyRoom survey;
+    private final HealthService service;
+    private final DiskSpace disks;
+    private final MultiGauge findings;
+    private volatile Optional<ClusterHealth> health = Optional.empty();
+    private volatile Optional<Directory> fullest = Optional.empty();
 
-    private long takenMs = Long.MIN_VALUE / 2;
-    private @Nullable ClusterHealth health;
-
-    private ClusterGauges(MetadataSource metadata, SurveyRoom survey) {
+    private ClusterGauges(
+            MetadataSource metadata, HealthService service, DiskSpace disks, MultiGauge findings) {
         this.metadata = metadata;
-        this.survey = survey;
+        this.service = service;
+        this.disks = disks;
+        this.findings = findings;
     }
 
-    /// @param directories with logs
     static void register(
-            NodeMetrics metrics,
-            MetadataSource metadata,
-            SurveyRoom survey,
-            List<Path> directories) {
-        var gauges = new ClusterGauges(metadata, survey);
-        gauges.show(metrics, NodeMetric.CLUSTER_LEADERLESS, now -> now.ill().leaderless());
-        gauges.show(metrics, NodeMetric.CLUSTER_BELOW_MINIMUM, now -> now.ill().belowMinimum());
-        gauges.show(metrics, NodeMetric.CLUSTER_OUT_OF_SYNC, now -> now.ill().outOfSync());
-        gauges.show(
+            NodeMetrics metrics, MetadataSource metadata, HealthService service, DiskSpace disks) {
+        var findings = metrics.multiGauge(NodeMetric.CLUSTER_FINDINGS);
+        new ClusterGauges(metadata, service, disks, findings).bind(metrics);
+    }
+
+    private void bind(NodeMetrics metrics) {
+        metrics.beforeScrape(this::refresh);
+        gauge(metrics, NodeMetric.CLUSTER_HEALTH, () -> health.flatMap(ClusterGauges::status));
+        gauge(
                 metrics,
-                NodeMetric.CLUSTER_ABSENT,
-                _ ->
-                        metadata.image().brokers().all().stream()
-                                .filter(broker -> broker.isFenced())
-                                .count());
-        gauges.show(
+                NodeMetric.CLUSTER_UNAVAILABLE_VOTERS,
+                () -> quorum().map(known -> known.unavailable().size()));
+        gauge(
                 metrics,
-                NodeMetric.GROUP_BEHIND,
-                _ ->
-                        survey.lateGroups().stream().mapToLong(GroupLag::behindMs).max().orElse(0)
-                                / 1_000.0);
-        gauges.show(
-                metrics,
-                NodeMetric.GROUPS_FALLING_BEHIND,
-                _ ->
-                        survey.lateGroups().stream()
-                                .filter(
-                                        group ->
-                                                survey.surveys()
-                                                        .trend(group.summary().group())
-                                                        .isFallingBehind())
-                                .count());
-        metrics.gauge(NodeMetric.STORAGE_FREE, () -> fullest(directories).free);
-        metrics.gauge(NodeMetric.STORAGE_SIZE, () -> fullest(directories).size);
+                NodeMetric.CLUSTER_SPARE_VOTERS,
+                () -> quorum().map(QuorumHealth::spareVoters));
+        gauge(metrics, NodeMetric.CLUSTER_LEADERLESS, () -> counts().map(Counts::leaderless));
+        gauge(metrics, NodeMetric.CLUSTER_BELOW_MINIMUM, () -> counts().map(Counts::belowMinimum));
+        gauge(metrics, NodeMetric.CLUSTER_OUT_OF_SYNC, () -> counts().map(Counts::outOfSync));
+        gauge(metrics, NodeMetric.CLUSTER_ABSENT, () -> counts().map(Counts::fencedNodes));
+        gauge(metrics, NodeMetric.GROUP_BEHIND, () -> lag().map(known -> known.maxMs() / 1_000.0));
+        gauge(metrics, NodeMetric.GROUPS_FALLING_BEHIND, () -> lag().map(Lag::growingGroups));
+        gauge(metrics, NodeMetric.STORAGE_FREE, () -> fullest.map(Directory::freeBytes));
+        gauge(metrics, NodeMetric.STORAGE_SIZE, () -> fullest.map(Directory::totalBytes));
     }
 
-    private void show(
-            NodeMetrics metrics, NodeMetric metric, ToDoubleFunction<ClusterHealth> value) {
-        metrics.gauge(
-                metric,
-                () -> metadata.status().isActiveController() ? value.applyAsDouble(health()) : 0);
+    private static void gauge(
+            NodeMetrics metrics, NodeMetric metric, Supplier<Optional<? extends Number>> value) {
+        metrics.gauge(metric, () -> value.get().map(Number::doubleValue).orElse(Double.NaN));
     }
 
-    private synchronized ClusterHealth health() {
-        long nowMs = StreamTimers.nowMs();
-        var known = health;
-        if (known == null || nowMs - takenMs >= FRESH_MS) {
-            known = survey.lastHealth();
-            health = known;
-            takenMs = nowMs;
-        }
-        return known;
+    private Optional<QuorumHealth> quorum() {
+        return health.flatMap(ClusterHealth::quorum);
     }
 
-    private record Room(long free, long size) {
-
-        static Room of(Path directory) {
-            try {
-                FileStore store = Files.getFileStore(directory);
-                return new Room(store.getUsableSpace(), store.getTotalSpace());
-            } catch (IOException e) {
-                // A disk that has failed has a gauge of its own.
-                return new Room(1, 1);
-            }
-        }
-
-        double share() {
-            return size == 0 ? 1 : (double) free / size;
-        }
+    private Optional<Counts> counts() {
+        return health.flatMap(ClusterHealth::counts);
     }
 
-    private static Room fullest(List<Path> directories) {
-        return directories.stream()
-                .map(Room::of)
-                .reduce((one, other) -> one.share() <= other.share() ? one : other)
-                .orElseThrow();
+    private Optional<Lag> lag() {
+        return health.flatMap(ClusterHealth::lag);
+    }
+
+    private static Optional<Integer> status(ClusterHealth health) {
+        return switch (health.status()) {
+            case HEALTHY -> Optional.of(0);
+            case DEGRADED -> Optional.of(1);
+            case UNHEALTHY -> Optional.of(2);
+            case UNKNOWN -> Optional.empty();
+        };
+    }
+
+    private void refresh() {
+        var directories = disks.read();
+        var result =
+                metadata.status().isActiveController()
+                        ? evaluate()
+                        : Optional.<ClusterHealth>empty();
+        fullest =
+                directories.join().stream()
+                        .filter(disk -> disk.totalBytes() > 0)
+                        .min(
+                                Comparator.comparingDouble(
+                                        disk -> (double) disk.freeBytes() / disk.totalBytes()));
+        publish(result);
+    }
+
+    private Optional<ClusterHealth> evaluate() {
+        return service.evaluate()
+                .handle((result, _) -> Optional.ofNullable(result))
+                .completeOnTimeout(Optional.empty(), TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private synchronized void publish(Optional<ClusterHealth> result) {
+        health = result;
+        var counts =
+                result.stream()
+                        .flatMap(known -> known.findings().stream())
+                        .collect(Collectors.groupingBy(ClusterGauges::tags, Collectors.counting()));
+        var rows = new ArrayList<MultiGauge.Row<?>>();
+        counts.forEach((tags, count) -> rows.add(MultiGauge.Row.of(tags, count)));
+        findings.register(rows, true);
+    }
+
+    private static Tags tags(ClusterFinding finding) {
+        var subject = finding.subject();
+        return Tags.of("code", finding.code().name())
+                .and("severity", finding.severity().name().toLowerCase(Locale.ROOT))
+                .and("node", subject.kind() == Subject.Kind.NODE ? subject.name() : "");
     }
 }

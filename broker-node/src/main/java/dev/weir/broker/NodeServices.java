@@ -47,6 +47,7 @@ import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.problem.NodeProblems;
 import dev.weir.broker.produce.NodeLeaders;
 import dev.weir.broker.produce.Senders;
 import dev.weir.broker.routing.Forwarding;
@@ -106,6 +107,8 @@ public final class NodeServices implements AutoCloseable {
     /// @param partitions the node's replicas
     /// @param followed how far the replicas follow the image
     /// @param oldestFlushMs age of the oldest flush under way, in milliseconds; 0 if there is none
+    /// @param oldestWorkMs age of the oldest flush or queued task, in milliseconds
+    /// @param problems shown as findings of the cluster's health
     /// @param producerIds for `InitProducer`
     /// @param groups coordinated here
     /// @param authorizer asked by every call
@@ -118,6 +121,8 @@ public final class NodeServices implements AutoCloseable {
             PartitionRegistry partitions,
             AssignedOffset followed,
             LongSupplier oldestFlushMs,
+            LongSupplier oldestWorkMs,
+            NodeProblems problems,
             BooleanSupplier isGcOverloaded,
             ProducerIds producerIds,
             GroupCoordinators groups,
@@ -260,7 +265,7 @@ public final class NodeServices implements AutoCloseable {
         var inquiry =
                 new NodeInquiry(forwarding, parts.metadata()::image, parts.identity().clock());
         inquiry.start();
-        var survey = SurveySetup.room(parts, access, forwarding, inquiry);
+        var survey = SurveySetup.start(parts, access, forwarding, inquiry);
         incidents = parts.metadata().subscribe(survey.incidents());
         var surveyCalls = new UnaryCalls("survey", admin, parts.metrics());
         var surveyCallsOfNodes = new UnaryCalls("survey", admin, forNodes);
@@ -291,10 +296,17 @@ public final class NodeServices implements AutoCloseable {
                         StreamBindings.bind(
                                 new ProduceService(forwardedProduce, access, parts.producerIds())),
                         StreamBindings.bind(new FetchService(fetchForNodes)),
-                        new ExplainService(explain.countedBy(forNodes), survey::health)
+                        new ExplainService(explain.countedBy(forNodes), survey.health()::health)
                                 .bindService(),
-                        new NodeSurveyService(survey.surveys(), surveyCallsOfNodes).bindService(),
-                        new SurveyService(survey, inquiry, surveyCallsOfNodes).bindService());
+                        new NodeSurveyService(
+                                        parts.identity().nodeId(),
+                                        parts.metadata(),
+                                        survey.room().surveys(),
+                                        surveyCallsOfNodes)
+                                .bindService(),
+                        new SurveyService(
+                                        survey.room(), survey.health(), inquiry, surveyCallsOfNodes)
+                                .bindService());
         services =
                 List.of(
                         new GroupService(groupRoutes, groupAdmin, fetch, groupCalls, consumes)
@@ -305,8 +317,9 @@ public final class NodeServices implements AutoCloseable {
                         new MetadataService(metadata, parts.identity(), topics, inquiry)
                                 .bindService(),
                         new AdminService(metadata, topics, adminRoom).bindService(),
-                        new ExplainService(explain, survey::health).bindService(),
-                        new SurveyService(survey, inquiry, surveyCalls).bindService());
+                        new ExplainService(explain, survey.health()::health).bindService(),
+                        new SurveyService(survey.room(), survey.health(), inquiry, surveyCalls)
+                                .bindService());
     }
 
     /// To be added to a server.

@@ -4,58 +4,89 @@ package dev.weir.broker;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.grpc.survey.NodeReporters;
-import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.health.HealthService;
 import dev.weir.broker.routing.Forwarding;
 import dev.weir.broker.routing.NodeInquiry;
 import dev.weir.broker.routing.PartitionBounds;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.survey.ClusterSurvey;
+import dev.weir.broker.survey.DiskSpace;
 import dev.weir.broker.survey.Incidents;
-import dev.weir.broker.survey.Judge;
+import dev.weir.broker.survey.NodeMonitor;
 import dev.weir.broker.survey.OwnReport;
+import dev.weir.broker.survey.PeerMonitor;
+import dev.weir.broker.survey.Reporters;
 import dev.weir.broker.survey.SurveyRoom;
 import dev.weir.broker.survey.Traffic;
+import dev.weir.turns.StreamTimers;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Puts the survey's parts together.
-final class SurveySetup {
+/// Wires the survey of the nodes and the health service, and starts their monitors.
+///
+/// @param incidents the caller subscribes it to the metadata
+record SurveySetup(SurveyRoom room, HealthService health, Incidents incidents) {
 
-    private SurveySetup() {}
-
-    static SurveyRoom room(
+    static SurveySetup start(
             NodeServices.Parts parts, Access access, Forwarding forwarding, NodeInquiry inquiry) {
-        var metrics = parts.metrics();
-        var traffic =
-                new Traffic(metrics::producedBytes, metrics::fetchedBytes, forwarding.timers());
-        traffic.start();
-        var own =
-                new OwnReport(
-                        parts.identity().nodeId(),
-                        parts.identity().version(),
-                        ManagementFactory.getRuntimeMXBean().getStartTime(),
-                        parts.identity()::clockDoubt,
-                        parts.isGcOverloaded(),
-                        directories(parts.config()),
-                        parts.partitions(),
-                        parts.groups(),
-                        traffic);
-        MetadataSource metadata = parts.metadata();
+        var metadata = parts.metadata();
+        var disks = new DiskSpace(directories(parts.config()));
+        var reporters = new NodeReporters(inquiry);
         var surveys =
                 new ClusterSurvey(
-                        own,
-                        new NodeReporters(inquiry),
+                        ownReport(parts, disks, reporters, forwarding.timers()),
+                        reporters,
                         metadata,
                         new PartitionBounds(forwarding, parts.partitions()),
                         forwarding.timers());
         var incidents = new Incidents();
-        var judge = new Judge(metadata, new EffectiveConfigs(parts.config()), incidents, surveys);
-        var room = new SurveyRoom(metadata, access, incidents, judge, surveys);
-        ClusterGauges.register(metrics, metadata, room, directories(parts.config()));
-        return room;
+        var health =
+                new HealthService(
+                        metadata,
+                        access,
+                        new EffectiveConfigs(parts.config()),
+                        incidents,
+                        surveys,
+                        parts.config().kafkaAdvertisedAddress() != null);
+        ClusterGauges.register(parts.metrics(), metadata, health, disks);
+        return new SurveySetup(new SurveyRoom(metadata, access, surveys), health, incidents);
+    }
+
+    private static OwnReport ownReport(
+            NodeServices.Parts parts, DiskSpace disks, Reporters reporters, StreamTimers timers) {
+        var metrics = parts.metrics();
+        int nodeId = parts.identity().nodeId();
+        var traffic = new Traffic(metrics::producedBytes, metrics::fetchedBytes, timers);
+        traffic.start();
+        var peers = new PeerMonitor(nodeId, parts.metadata()::image, reporters, timers);
+        peers.start();
+        var monitor =
+                new NodeMonitor(
+                        new NodeMonitor.Sources(
+                                parts.metadata(),
+                                parts.followed()::offset,
+                                parts.partitions(),
+                                parts.oldestWorkMs(),
+                                disks,
+                                metrics,
+                                peers,
+                                parts.problems()),
+                        timers);
+        monitor.start();
+        return new OwnReport(
+                nodeId,
+                parts.identity().version(),
+                ManagementFactory.getRuntimeMXBean().getStartTime(),
+                parts.identity()::clockDoubt,
+                parts.isGcOverloaded(),
+                disks,
+                monitor,
+                parts.partitions(),
+                parts.groups(),
+                traffic);
     }
 
     private static List<Path> directories(BrokerConfig config) {

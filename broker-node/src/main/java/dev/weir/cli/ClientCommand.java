@@ -130,7 +130,9 @@ abstract class ClientCommand implements Callable<Integer> {
                 }
             }
             if (System.nanoTime() - deadlineNs > 0) {
-                throw unreachable(failure);
+                var unreachable = unreachable(failure);
+                onUnreachable(String.valueOf(unreachable.getMessage()));
+                throw unreachable;
             }
             if (!isSaid && System.nanoTime() - startNs > WaitNotice.AFTER_NS) {
                 isSaid = true;
@@ -162,6 +164,9 @@ abstract class ClientCommand implements Callable<Integer> {
                         + ": start one with 'weir dev', or name another with --bootstrap",
                 e);
     }
+
+    /// Called instead of [#run] if nothing listens at any address, before the command fails.
+    void onUnreachable(String message) {}
 
     /// How long the command waits until something listens.
     long reachMs() {

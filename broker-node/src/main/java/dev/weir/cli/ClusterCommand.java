@@ -135,13 +135,16 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
             name = "quorum",
             description =
                     "Shows the voters and observers of the metadata quorum, and the last log index"
-                            + " that each has.",
+                        + " that each has, which voters are not in contact with the controller, and"
+                        + " how many more may fail.",
             footer = {"", "Examples:", "  weir cluster quorum"})
     static final class Quorum extends ClientCommand {
         @Override
         void run(WeirClient client) {
             var quorum = client.admin().describeQuorum();
             var leader = quorum.leaderId().isPresent() ? quorum.leaderId().getAsInt() : null;
+            var health = client.admin().explainCluster();
+            var margin = health.hasQuorum() ? health.getQuorum() : null;
             if (wantsJson()) {
                 out().println(
                                 Json.object()
@@ -149,6 +152,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                                         .put("term", quorum.term())
                                         .put("committedIndex", quorum.committedIndex())
                                         .put("appliedIndex", quorum.appliedIndex())
+                                        .put("margin", margin == null ? null : ProtoJson.of(margin))
                                         .put(
                                                 "voters",
                                                 quorum.voters().stream()
@@ -169,13 +173,24 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                             quorum.appliedIndex());
             quorum.voters().forEach(voter -> out().println(ClusterChanges.line(voter)));
             for (var voter : quorum.voters()) {
-                out().printf("node %d (voter): %s%n", voter.nodeId(), progress(voter.matchIndex()));
+                boolean isUnavailable =
+                        health.getQuorum().getUnavailableVotersList().contains(voter.nodeId());
+                out().printf(
+                                "node %d (voter): %s%s%n",
+                                voter.nodeId(),
+                                progress(voter.matchIndex()),
+                                isUnavailable ? ", NOT IN CONTACT with the controller" : "");
             }
             for (var observer : quorum.observers()) {
                 out().printf(
                                 "node %d (observer): %s%n",
                                 observer.nodeId(), progress(observer.matchIndex()));
             }
+            out().println(
+                            "voters that may still fail: "
+                                    + (margin == null
+                                            ? "unknown, no active controller responds"
+                                            : margin.getSpareVoters()));
         }
 
         private static String progress(OptionalLong matchIndex) {

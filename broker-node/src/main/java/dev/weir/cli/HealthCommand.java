@@ -1,37 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.ClusterFinding;
+import dev.weir.api.v1.ExplainClusterResponse;
+import dev.weir.api.v1.HealthStatus;
 import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/// `weir cluster health`.
+/// `weir cluster health`: shows the result of the cluster's health evaluation, for scripts.
 @Command(
         name = "health",
         description = {
-            "Says whether all is well: every node serves, every partition has a leader, and every"
-                    + " replica is in sync. Then a node may be stopped without anybody noticing.",
-            "Exit code 0 if it is; else 1, and what is missing."
+            "Shows the cluster's health: healthy, degraded, unhealthy or unknown, and the findings."
+                    + " 'weir explain cluster' shows the same findings with their remedies.",
+            "The cluster is ready for the next step of a rolling restart when every node serves"
+                    + " and is reachable, every voter is in contact with the controller, every"
+                    + " replica is in sync and nothing is broken. Lagging consumer groups do not"
+                    + " affect this."
         },
         footer = {
             "",
+            "Exit codes:",
+            "  0  healthy; with --wait: ready",
+            "  1  degraded, unhealthy, unknown or no response; with --wait: not ready in time",
+            "  2  invalid arguments",
+            "",
             "Examples:",
             "  weir cluster health",
+            "  weir cluster health --output json | jq -r .status",
             "  systemctl restart weir && weir cluster health --wait --timeout 600"
         })
 final class HealthCommand extends ClientCommand {
 
-    private static final long LOOK_MS = 500;
+    private static final long POLL_MS = 500;
 
     private final long startNs = System.nanoTime();
 
-    @Option(names = "--wait", description = "Until all is well, or the timeout is over.")
+    @Option(names = "--wait", description = "Wait until the cluster is ready, up to --timeout.")
     private boolean wait;
 
     @Option(
@@ -48,40 +58,88 @@ final class HealthCommand extends ClientCommand {
     }
 
     @Override
+    void onUnreachable(String message) {
+        print(unknown(message));
+    }
+
+    @Override
     void run(WeirClient client) throws InterruptedException {
         long endNs = startNs + TimeUnit.SECONDS.toNanos(wait ? timeoutS : 0);
-        var health = look(client);
-        while (!health.isHealthy() && System.nanoTime() - endNs < 0) {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MS);
-            health = look(client);
+        var health = query(client);
+        while (!health.getReady() && System.nanoTime() - endNs < 0) {
+            TimeUnit.MILLISECONDS.sleep(POLL_MS);
+            health = query(client);
         }
-        if (wantsJson()) {
-            out().println(
-                            Json.object()
-                                    .put("healthy", health.isHealthy())
-                                    .put("missing", health.missing()));
-        } else if (health.isHealthy()) {
-            out().println("healthy: all nodes serve, all replicas are in sync");
-        } else {
-            health.missing().forEach(out()::println);
-        }
-        if (!health.isHealthy()) {
+        print(health);
+        if (wait && !health.getReady()) {
             throw new CommandFailure(
-                    wait ? "not healthy after " + timeoutS + " s" : "not healthy; --wait waits");
+                    "the cluster is not ready after %d s; 'weir explain cluster' shows the remedies"
+                            .formatted(timeoutS));
+        }
+        if (!wait && !isHealthy(health)) {
+            throw new CommandFailure(
+                    "the cluster's health is %s; 'weir explain cluster' shows the remedies"
+                            .formatted(status(health)));
         }
     }
 
-    /// A cluster that cannot answer now is one that is not well, and may be in a moment.
-    private ClusterHealth look(WeirClient client) {
+    private static ExplainClusterResponse query(WeirClient client) {
         try {
-            return ClusterHealth.of(
-                    client.admin().describeCluster(true),
-                    client.admin().metadata(OptionalLong.empty()).getImage());
+            return client.admin().explainCluster();
         } catch (ClientException.Unreachable | ClientException.Refused e) {
-            if (!wait) {
-                throw e;
-            }
-            return new ClusterHealth(List.of("no answer: " + e.getMessage()));
+            return unknown("no answer: " + e.getMessage());
         }
+    }
+
+    private static ExplainClusterResponse unknown(String cause) {
+        return ExplainClusterResponse.newBuilder()
+                .setStatus(HealthStatus.HEALTH_STATUS_UNKNOWN)
+                .setTitle(cause)
+                .build();
+    }
+
+    private void print(ExplainClusterResponse health) {
+        if (wantsJson()) {
+            out().println(
+                            Json.object()
+                                    .put("status", status(health))
+                                    .put("healthy", isHealthy(health))
+                                    .put("ready", health.getReady())
+                                    .put("summary", health.getTitle())
+                                    .put(
+                                            "findings",
+                                            health.getFindingsList().stream()
+                                                    .map(ProtoJson::of)
+                                                    .toList()));
+        } else {
+            out().println(
+                            status(health)
+                                    + ": "
+                                    + (isHealthy(health) ? health.getDetail() : health.getTitle()));
+            health.getFindingsList().forEach(finding -> out().println(line(finding)));
+            if (!isHealthy(health)) {
+                out().println(
+                                (health.getReady() ? "ready" : "not ready")
+                                        + " for a rolling restart");
+            }
+        }
+        out().flush();
+    }
+
+    private static String line(ClusterFinding finding) {
+        return "  " + finding.getCode() + ": " + finding.getTitle();
+    }
+
+    private static boolean isHealthy(ExplainClusterResponse health) {
+        return health.getStatus() == HealthStatus.HEALTH_STATUS_HEALTHY;
+    }
+
+    private static String status(ExplainClusterResponse health) {
+        return switch (health.getStatus()) {
+            case HEALTH_STATUS_HEALTHY -> "healthy";
+            case HEALTH_STATUS_DEGRADED -> "degraded";
+            case HEALTH_STATUS_UNHEALTHY -> "unhealthy";
+            case HEALTH_STATUS_UNKNOWN, HEALTH_STATUS_UNSPECIFIED, UNRECOGNIZED -> "unknown";
+        };
     }
 }

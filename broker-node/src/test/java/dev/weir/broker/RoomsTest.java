@@ -39,6 +39,7 @@ class RoomsTest {
                     "config:",
                     "logging: config",
                     "metrics:",
+                    "problem:",
                     // What every capability needs.
                     "error: config",
                     "security: error",
@@ -57,10 +58,12 @@ class RoomsTest {
                     "group: error limits metadata routing security",
                     "resend: error fetch",
                     "explain: group",
-                    "survey: admin error explain group limits metadata routing security",
+                    "survey: admin error explain group limits metadata metrics problem routing"
+                        + " security",
+                    "health: admin explain group metadata problem security survey",
                     // Doors.
-                    "grpc: admin config error explain fetch group limits metadata metrics net"
-                            + " produce routing security survey GRPC",
+                    "grpc: admin config error explain fetch group health limits metadata metrics"
+                        + " net problem produce routing security survey GRPC",
                     "console: error fetch limits metadata net resend security GRPC",
                     "kafka: admin config error explain fetch group limits metadata metrics net"
                             + " produce routing security");

@@ -120,7 +120,13 @@ class SurveyServiceTest {
                             () -> asked.describeNodes(DescribeNodesRequest.getDefaultInstance()),
                             each ->
                                     each.getNodesList().stream()
-                                                    .filter(one -> one.getDirectoriesCount() == 1)
+                                                    .filter(
+                                                            one ->
+                                                                    one.getDirectoriesCount() == 1
+                                                                            && one.getDirectories(0)
+                                                                                            .getTotalBytes()
+                                                                                    > 0
+                                                                            && one.getMayStop())
                                                     .count()
                                             == 3);
 
@@ -130,10 +136,10 @@ class SurveyServiceTest {
                     .filteredOn(each -> each.getController())
                     .hasSize(1);
         }
-        var health =
-                ExplainServiceGrpc.newBlockingStub(cluster.channel(3))
-                        .explainCluster(ExplainClusterRequest.getDefaultInstance());
-        assertThat(health.getDetail()).contains("3 nodes");
+        var explain = ExplainServiceGrpc.newBlockingStub(cluster.channel(3));
+        soon(
+                () -> explain.explainCluster(ExplainClusterRequest.getDefaultInstance()),
+                health -> health.getDetail().contains("3 nodes serve"));
     }
 
     @Test

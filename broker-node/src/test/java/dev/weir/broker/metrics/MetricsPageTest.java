@@ -59,6 +59,8 @@ class MetricsPageTest {
                     Arrays.stream(NodeMetric.values())
                             .map(NodeMetric::prometheusName)
                             .collect(Collectors.toCollection(TreeSet::new));
+            // It has series only while there are findings; HealthCommandTest checks them.
+            served.add(NodeMetric.CLUSTER_FINDINGS.prometheusName());
             assertThat(served).isEqualTo(listed);
             assertThat(text)
                     .contains("jvm_memory_used_bytes")

@@ -201,11 +201,30 @@ public enum NodeMetric {
             "weir_controller_active_controllers",
             "gauge",
             "1 where this node is the active controller, else 0."),
+    CLUSTER_HEALTH(
+            "weir_cluster_health_status",
+            "gauge",
+            "The cluster's health: 0 healthy, 1 degraded, 2 unhealthy. This and the next nine"
+                    + " metrics are the result of the health evaluation on the active controller."
+                    + " On other nodes, and whenever a value is unknown, it is NaN, never 0."),
+    CLUSTER_FINDINGS(
+            "weir_cluster_findings",
+            "gauge",
+            "Current health findings by `code` (`docs/health.md`), `severity` (`broken` or"
+                    + " `degraded`) and `node` (empty unless the finding is about one). A series"
+                    + " exists only while it has findings."),
+    CLUSTER_UNAVAILABLE_VOTERS(
+            "weir_cluster_unavailable_voters",
+            "gauge",
+            "Voters of the metadata quorum that are not in contact with the controller."),
+    CLUSTER_SPARE_VOTERS(
+            "weir_cluster_spare_voters",
+            "gauge",
+            "How many more voters can fail before the metadata quorum loses its majority."),
     CLUSTER_LEADERLESS(
             "weir_cluster_leaderless_partitions",
             "gauge",
-            "Partitions of the whole cluster that nobody leads. This one and the next five are told"
-                    + " by the active controller only, all others show 0."),
+            "Partitions of the whole cluster that have no leader."),
     CLUSTER_BELOW_MINIMUM(
             "weir_cluster_below_minimum_partitions",
             "gauge",
@@ -222,16 +241,17 @@ public enum NodeMetric {
     GROUP_BEHIND(
             "weir_group_behind_seconds",
             "gauge",
-            "Age of the oldest unread record of the consumer group that is furthest behind, of"
-                    + " those with members. `weir explain cluster` names the group."),
+            "Age of the oldest unread record of the consumer group that is furthest behind,"
+                    + " without abandoned groups. `weir explain cluster` names the group."),
     GROUPS_FALLING_BEHIND(
             "weir_group_falling_behind_groups",
             "gauge",
-            "Consumer groups with members that fell further back in the last minute."),
+            "Consumer groups, without abandoned ones, whose lag grew in the last minute."),
     STORAGE_FREE(
             "weir_storage_free_bytes",
             "gauge",
-            "Free room of the data directory that has the least, compared with its size."),
+            "Free room of the data directory that has the least, compared with its size. NaN if no"
+                + " file system responds."),
     STORAGE_SIZE("weir_storage_size_bytes", "gauge", "Size of the file system of that directory."),
     NODE_READY("weir_node_ready_nodes", "gauge", "1 while the node serves, else 0."),
 

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -17,10 +18,13 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
@@ -76,6 +80,8 @@ public final class NodeMetrics implements RequestMeters, LinkMeters, AutoCloseab
     private final Map<String, Counter> kafkaRequests = new ConcurrentHashMap<>();
     private final Map<String, Counter> kafkaClosed = new ConcurrentHashMap<>();
 
+    private final List<Runnable> scrapeTasks = new CopyOnWriteArrayList<>();
+
     /// Meters of this process: its own, and the JVM's.
     public NodeMetrics() {
         gauge(NodeMetric.CONNECTIONS, connections::get);
@@ -126,8 +132,38 @@ public final class NodeMetrics implements RequestMeters, LinkMeters, AutoCloseab
                 .register(registry);
     }
 
+    /// Registers a gauge whose series come and go. Its rows are replaced by [#beforeScrape].
+    public MultiGauge multiGauge(NodeMetric metric) {
+        return MultiGauge.builder(metric.meterName())
+                .description(metric.description())
+                .register(registry);
+    }
+
+    /// Runs a task at the start of each scrape, on the scraping thread. It may block for a few
+    /// seconds, and two scrapes may run it at the same time.
+    public void beforeScrape(Runnable task) {
+        scrapeTasks.add(task);
+    }
+
+    /// Returns the number of rejected requests of these APIs since the start, by reason.
+    public Map<String, Long> refusalsByReason(Set<String> apis) {
+        var totals = new HashMap<String, Long>();
+        for (var counter : refusals.values()) {
+            if (apis.contains(counter.getId().getTag("api"))) {
+                totals.merge(counter.getId().getTag("reason"), (long) counter.count(), Long::sum);
+            }
+        }
+        return totals;
+    }
+
+    /// Returns the number of connections that were closed at the limit since the start.
+    public long refusedConnections() {
+        return (long) connectionRefusals.count();
+    }
+
     /// All meters in Prometheus' text format.
     public String scrape() {
+        scrapeTasks.forEach(Runnable::run);
         return registry.scrape();
     }
 

@@ -19,7 +19,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -41,6 +44,13 @@ public final class ClusterSurvey {
     /// Logs that groups have a place in and nobody uses: so many are opened with each look.
     private static final int OPENED_MAX = 200;
 
+    /// Fenced nodes are asked too, for their problems, but most of them are down.
+    private static final long FENCED_TIMEOUT_MS = 500;
+
+    /// The controller and the unfenced nodes, which determine who must be in a survey.
+    private record Membership(
+            OptionalInt leaderId, boolean isController, List<UUID> incarnations) {}
+
     private final OwnReport own;
     private final Reporters others;
     private final MetadataSource metadata;
@@ -50,6 +60,7 @@ public final class ClusterSurvey {
     // Guarded by this.
     private @Nullable CompletableFuture<Survey> underWay;
     private Survey newest = Survey.NONE;
+    private @Nullable Membership surveyed;
     private Map<Place, Long> times = Map.of();
     private Map<String, Trend> trends = Map.of();
     private long takenMs = Long.MIN_VALUE / 2;
@@ -92,6 +103,27 @@ public final class ClusterSurvey {
         return notOlderThan(AFRESH_MS);
     }
 
+    /// Returns a survey that is at most a second old. It is repeated once if the controller or the
+    /// unfenced nodes have changed since it began.
+    public CompletableFuture<Survey> current() {
+        return afresh().thenCompose(_ -> repeatIfMembershipChanged());
+    }
+
+    private synchronized CompletableFuture<Survey> repeatIfMembershipChanged() {
+        return membership().equals(surveyed) ? CompletableFuture.completedFuture(newest) : take();
+    }
+
+    private Membership membership() {
+        var status = metadata.status();
+        return new Membership(
+                status.leaderId(),
+                status.isActiveController(),
+                metadata.image().brokers().all().stream()
+                        .filter(broker -> !broker.isFenced())
+                        .map(BrokerState::incarnation)
+                        .toList());
+    }
+
     private synchronized CompletableFuture<Survey> notOlderThan(long ageMs) {
         long nowMs = StreamTimers.nowMs();
         wantedMs = nowMs;
@@ -102,9 +134,9 @@ public final class ClusterSurvey {
         return nowMs - takenMs < ageMs ? CompletableFuture.completedFuture(newest) : take();
     }
 
-    /// What was last seen, without looking again.
-    public synchronized Survey last() {
-        return newest;
+    /// Returns the trends of all groups, by name.
+    public synchronized Map<String, Trend> trends() {
+        return trends;
     }
 
     /// How a group got on.
@@ -126,16 +158,18 @@ public final class ClusterSurvey {
             return running;
         }
         var started = new CompletableFuture<Survey>();
+        var membership = membership();
+        var reports = reports();
         underWay = started;
         var _ =
-                reports()
-                        .thenCompose(this::withTimes)
+                reports.thenCompose(this::withTimes)
                         .whenComplete(
                                 (survey, failure) -> {
                                     synchronized (this) {
                                         underWay = null;
                                         if (failure == null) {
                                             keep(survey);
+                                            surveyed = membership;
                                         }
                                     }
                                     if (failure == null) {
@@ -152,12 +186,21 @@ public final class ClusterSurvey {
         var asked = new ArrayList<CompletableFuture<List<NodeReport>>>();
         asked.add(own.report().thenApply(List::of));
         for (var node : metadata.image().brokers().all()) {
-            if (!node.isFenced() && node.nodeId() != own.nodeId()) {
-                asked.add(others.report(node.nodeId()).thenApply(told -> told.stream().toList()));
+            if (node.nodeId() != own.nodeId()) {
+                asked.add(report(node).thenApply(told -> told.stream().toList()));
             }
         }
         return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
                 .thenApply(_ -> asked.stream().flatMap(one -> one.join().stream()).toList());
+    }
+
+    private CompletableFuture<Optional<NodeReport>> report(BrokerState node) {
+        var report = others.report(node.nodeId());
+        return node.isFenced()
+                ? report.thenApply(told -> told.map(NodeReport::withoutLeaderships))
+                        .completeOnTimeout(
+                                Optional.empty(), FENCED_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                : report;
     }
 
     private CompletableFuture<Survey> withTimes(List<NodeReport> reports) {
@@ -212,7 +255,7 @@ public final class ClusterSurvey {
                                         name,
                                         trends.getOrDefault(name, Trend.NONE)
                                                 .with(group, survey.atMs())));
-        trends = next;
+        trends = Map.copyOf(next);
     }
 
     /// The next look knows them.
@@ -239,14 +282,5 @@ public final class ClusterSurvey {
         if (!missing.isEmpty()) {
             var _ = bounds.of(missing, Principal.ANONYMOUS);
         }
-    }
-
-    /// Nodes that serve and did not tell in the last look, ascending.
-    public List<Integer> silent(Survey survey) {
-        return metadata.image().brokers().all().stream()
-                .filter(broker -> !broker.isFenced())
-                .map(BrokerState::nodeId)
-                .filter(id -> !survey.nodes().containsKey(id))
-                .toList();
     }
 }

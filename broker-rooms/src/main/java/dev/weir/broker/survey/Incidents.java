@@ -26,7 +26,7 @@ public final class Incidents implements ImageListener {
     private final ConcurrentSkipListMap<TopicPartition, Long> ill = new ConcurrentSkipListMap<>();
     private final Map<Integer, Long> away = new ConcurrentHashMap<>();
     private boolean isFirst = true;
-    private volatile long offset;
+    private volatile ClusterImage applied = ClusterImage.EMPTY;
 
     @Override
     public void onSnapshot(ClusterImage image) {
@@ -39,7 +39,7 @@ public final class Incidents implements ImageListener {
             }
         }
         image.brokers().all().forEach(broker -> node(broker.nodeId(), broker.isFenced(), nowMs));
-        offset = image.offset();
+        applied = image;
     }
 
     @Override
@@ -60,12 +60,12 @@ public final class Incidents implements ImageListener {
             var broker = image.brokers().broker(nodeId);
             node(nodeId, broker.isPresent() && broker.get().isFenced(), nowMs);
         }
-        offset = image.offset();
+        applied = image;
     }
 
-    /// Metadata offset up to which all is taken note of.
-    public long offset() {
-        return offset;
+    /// Returns the newest image whose changes are all recorded here.
+    public ClusterImage image() {
+        return applied;
     }
 
     private void partition(TopicPartition id, PartitionState state, long nowMs) {

@@ -19,9 +19,6 @@ import dev.weir.replica.storage.PartitionRegistry;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -31,26 +28,29 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// What this node tells of itself. Any thread; blocks for no longer than a file system takes to say
-/// how much room it has.
+/// Builds this node's report. Thread-safe; never blocks, and completes even if a disk hangs.
 ///
 /// @param startedMs wall time of the process's start
 /// @param clockDoubt as in [Machine]
 /// @param isGcOverloaded as in [Machine]
-/// @param directories with logs, the main one first
 public record OwnReport(
         int nodeId,
         String version,
         long startedMs,
         Supplier<String> clockDoubt,
         BooleanSupplier isGcOverloaded,
-        List<Path> directories,
+        DiskSpace disks,
+        NodeMonitor monitor,
         PartitionRegistry partitions,
         GroupCoordinators groups,
         Traffic traffic) {
+
+    /// What takes longer is left out. Below the deadline of the node that asks.
+    private static final long TIMEOUT_MS = 1_500;
 
     /// Logs that nobody has used since the start are left alone: to look at all of them would open
     /// them all.
@@ -60,17 +60,38 @@ public record OwnReport(
                         .filter(partition -> !partition.isResting() && partition.leads())
                         .map(OwnReport::led)
                         .toList();
-        return CompletableFuture.allOf(led.toArray(CompletableFuture<?>[]::new))
+        var coordinated = groups.groups();
+        var pending = new ArrayList<CompletableFuture<?>>(led);
+        pending.add(coordinated);
+        return allWithinTimeout(pending)
                 .thenCombine(
-                        groups.groups(),
-                        (_, known) ->
-                                new NodeReport(
-                                        nodeId,
-                                        machine(),
-                                        led.stream().flatMap(one -> one.join().stream()).toList(),
-                                        known.orElse(List.of()).stream()
-                                                .map(OwnReport::group)
-                                                .toList()));
+                        disks.read(), (_, directories) -> report(led, coordinated, directories));
+    }
+
+    private NodeReport report(
+            List<CompletableFuture<Optional<LedPartition>>> led,
+            CompletableFuture<Optional<List<GroupSnapshot>>> coordinated,
+            List<Directory> directories) {
+        var answered = led.stream().filter(OwnReport::hasSucceeded).toList();
+        var known = coordinated.getNow(Optional.empty());
+        return new NodeReport(
+                nodeId,
+                machine(directories),
+                monitor.diagnostics(),
+                answered.stream().flatMap(one -> one.join().stream()).toList(),
+                known.orElse(List.of()).stream().map(OwnReport::group).toList(),
+                answered.size() == led.size() && known.isPresent());
+    }
+
+    private static boolean hasSucceeded(CompletableFuture<?> future) {
+        return future.isDone() && !future.isCompletedExceptionally();
+    }
+
+    /// Completes normally when all have completed in any way, or after the timeout.
+    private static CompletableFuture<Boolean> allWithinTimeout(List<CompletableFuture<?>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                .handle((_, _) -> true)
+                .completeOnTimeout(false, TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     private static CompletableFuture<Optional<LedPartition>> led(Partition partition) {
@@ -113,26 +134,18 @@ public record OwnReport(
                 group.offsets(),
                 group.owners(),
                 group.subscribed(),
-                labels);
+                labels,
+                group.idleSinceMs());
     }
 
-    private Machine machine() {
+    private Machine machine(List<Directory> directories) {
         return new Machine(
                 version,
                 startedMs,
                 clockDoubt.get(),
                 isGcOverloaded.getAsBoolean(),
-                directories.stream().map(OwnReport::directory).toList(),
+                directories,
                 traffic.samples());
-    }
-
-    private static Directory directory(Path path) {
-        try {
-            var store = Files.getFileStore(path);
-            return new Directory(path.toString(), store.getTotalSpace(), store.getUsableSpace());
-        } catch (IOException e) {
-            return new Directory(path.toString(), 0, 0);
-        }
     }
 
     /// Times of records in partitions that this node leads.
@@ -160,8 +173,7 @@ public record OwnReport(
                                                                 return content;
                                                             })));
         }
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-                .thenApply(_ -> new HashMap<>(times));
+        return allWithinTimeout(asked).thenApply(_ -> new HashMap<>(times));
     }
 
     private static OptionalLong time(@Nullable OffsetContent content) {

@@ -15,6 +15,11 @@ public interface Reporters {
     /// @return empty if the node does not answer in time
     CompletableFuture<Optional<NodeReport>> report(int nodeId);
 
+    /// Checks that a node responds at its internal address.
+    ///
+    /// @return its metadata offset; empty if it does not respond in time, or another node responds
+    CompletableFuture<Optional<Long>> ping(int nodeId);
+
     /// Times of records in partitions that a node leads, in milliseconds since 1970.
     ///
     /// @return without those that it cannot tell; empty if it does not answer in time

@@ -16,6 +16,13 @@ public record Endpoint(String host, int port) {
         }
     }
 
+    /// Returns whether the host is `localhost` or a literal loopback address. Resolves no name.
+    public boolean isLoopback() {
+        return host.equalsIgnoreCase("localhost")
+                || host.equals("::1")
+                || host.matches("127(\\.\\d{1,3}){3}");
+    }
+
     @Override
     public String toString() {
         return host.indexOf(':') < 0 ? host + ":" + port : "[" + host + "]:" + port;

@@ -16,10 +16,10 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.error.TopicErrors;
-import dev.weir.broker.explain.core.ClusterHealth;
 import dev.weir.broker.explain.core.LeaderWord;
 import dev.weir.broker.explain.core.PartitionFacts;
 import dev.weir.broker.grpc.UnaryCalls;
+import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.LeaderCall;
 import dev.weir.broker.routing.LeaderQuestion;
@@ -142,18 +142,7 @@ public final class ExplainService extends ExplainServiceGrpc.ExplainServiceImplB
     @Override
     public void explainCluster(
             ExplainClusterRequest request, StreamObserver<ExplainClusterResponse> answer) {
-        calls.answer(
-                answer,
-                caller ->
-                        health.apply(caller)
-                                .thenApply(
-                                        health ->
-                                                views.cluster(
-                                                        health,
-                                                        context.metadata()
-                                                                .metadata()
-                                                                .image()
-                                                                .offset())));
+        calls.answer(answer, caller -> health.apply(caller).thenApply(views::cluster));
     }
 
     /// One call's part of the way.

@@ -8,10 +8,11 @@ import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainPartitionResponse;
 import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.FindingCode;
+import dev.weir.api.v1.HealthStatus;
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.QuorumMargin;
 import dev.weir.api.v1.Severity;
 import dev.weir.api.v1.StoredBatch;
-import dev.weir.broker.explain.core.ClusterHealth;
 import dev.weir.broker.explain.core.Finding;
 import dev.weir.broker.explain.core.GroupFacts;
 import dev.weir.broker.explain.core.GroupFindings;
@@ -21,6 +22,8 @@ import dev.weir.broker.explain.core.PartitionFindings;
 import dev.weir.broker.explain.core.RecordFindings;
 import dev.weir.broker.group.GroupDescription;
 import dev.weir.broker.grpc.group.GroupViews;
+import dev.weir.broker.health.core.ClusterHealth;
+import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.log.PartitionId;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetContent;
@@ -99,13 +102,16 @@ record ExplainViews(int nodeId) {
                 .build();
     }
 
-    ExplainClusterResponse cluster(ClusterHealth health, long offset) {
+    ExplainClusterResponse cluster(ClusterHealth health) {
         var view =
                 ExplainClusterResponse.newBuilder()
                         .setTitle(health.title())
                         .setDetail(health.detail())
                         .setNodeId(nodeId)
-                        .setMetadataOffset(offset);
+                        .setMetadataOffset(health.metadataOffset())
+                        .setStatus(HealthStatus.valueOf("HEALTH_STATUS_" + health.status().name()))
+                        .setReady(health.isReady());
+        health.quorum().ifPresent(quorum -> view.setQuorum(margin(quorum)));
         for (var finding : health.findings()) {
             var found =
                     dev.weir.api.v1.ClusterFinding.newBuilder()
@@ -114,6 +120,7 @@ record ExplainViews(int nodeId) {
                                         case BROKEN -> Severity.SEVERITY_BROKEN;
                                         case DEGRADED -> Severity.SEVERITY_DEGRADED;
                                     })
+                            .setCode(finding.code().name())
                             .setNeedsPerson(finding.needsPerson())
                             .setTitle(finding.title())
                             .setDetail(finding.detail())
@@ -133,6 +140,15 @@ record ExplainViews(int nodeId) {
             view.addFindings(found);
         }
         return view.build();
+    }
+
+    private static QuorumMargin margin(QuorumHealth quorum) {
+        var margin =
+                QuorumMargin.newBuilder()
+                        .setVoterCount(quorum.voters().size())
+                        .setSpareVoters(quorum.spareVoters());
+        quorum.unavailable().forEach(voter -> margin.addUnavailableVoters(voter.nodeId()));
+        return margin.build();
     }
 
     private ExplainRecordResponse.Builder record(PartitionFacts facts, List<Finding> findings) {

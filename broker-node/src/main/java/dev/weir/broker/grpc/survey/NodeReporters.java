@@ -4,6 +4,8 @@ package dev.weir.broker.grpc.survey;
 import dev.weir.api.internal.v1.ListTimesRequest;
 import dev.weir.api.internal.v1.ListTimesResponse;
 import dev.weir.api.internal.v1.NodeSurveyServiceGrpc;
+import dev.weir.api.internal.v1.PingRequest;
+import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.broker.routing.NodeInquiry;
@@ -25,12 +27,28 @@ public record NodeReporters(NodeInquiry inquiry) implements Reporters {
     @Override
     public CompletableFuture<Optional<NodeReport>> report(int nodeId) {
         return inquiry.ask(
-                nodeId,
-                Principal.ANONYMOUS,
-                (node, answer) ->
-                        NodeSurveyServiceGrpc.newStub(node)
-                                .report(ReportRequest.getDefaultInstance(), answer),
-                (ReportResponse response) -> ReportMessages.read(nodeId, response));
+                        nodeId,
+                        Principal.ANONYMOUS,
+                        (node, answer) ->
+                                NodeSurveyServiceGrpc.newStub(node)
+                                        .report(ReportRequest.getDefaultInstance(), answer),
+                        (ReportResponse response) -> ReportMessages.read(response))
+                .thenApply(report -> report.filter(each -> each.nodeId() == nodeId));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Long>> ping(int nodeId) {
+        return inquiry.ask(
+                        nodeId,
+                        Principal.ANONYMOUS,
+                        (node, answer) ->
+                                NodeSurveyServiceGrpc.newStub(node)
+                                        .ping(PingRequest.getDefaultInstance(), answer),
+                        (PingResponse response) -> response)
+                .thenApply(
+                        response ->
+                                response.filter(each -> each.getNodeId() == nodeId)
+                                        .map(PingResponse::getMetadataOffset));
     }
 
     @Override

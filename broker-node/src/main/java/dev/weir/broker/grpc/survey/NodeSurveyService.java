@@ -4,9 +4,12 @@ package dev.weir.broker.grpc.survey;
 import dev.weir.api.internal.v1.ListTimesRequest;
 import dev.weir.api.internal.v1.ListTimesResponse;
 import dev.weir.api.internal.v1.NodeSurveyServiceGrpc;
+import dev.weir.api.internal.v1.PingRequest;
+import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.broker.grpc.UnaryCalls;
+import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.survey.ClusterSurvey;
 import dev.weir.broker.survey.core.Survey;
 
@@ -15,12 +18,27 @@ import io.grpc.stub.StreamObserver;
 /// `weir.internal.v1.NodeSurveyService`.
 public final class NodeSurveyService extends NodeSurveyServiceGrpc.NodeSurveyServiceImplBase {
 
+    private final int nodeId;
+    private final MetadataSource metadata;
     private final ClusterSurvey surveys;
     private final UnaryCalls calls;
 
-    public NodeSurveyService(ClusterSurvey surveys, UnaryCalls calls) {
+    public NodeSurveyService(
+            int nodeId, MetadataSource metadata, ClusterSurvey surveys, UnaryCalls calls) {
+        this.nodeId = nodeId;
+        this.metadata = metadata;
         this.surveys = surveys;
         this.calls = calls;
+    }
+
+    @Override
+    public void ping(PingRequest request, StreamObserver<PingResponse> answer) {
+        answer.onNext(
+                PingResponse.newBuilder()
+                        .setNodeId(nodeId)
+                        .setMetadataOffset(metadata.image().offset())
+                        .build());
+        answer.onCompleted();
     }
 
     @Override

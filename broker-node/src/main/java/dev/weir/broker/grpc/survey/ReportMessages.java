@@ -31,6 +31,9 @@ final class ReportMessages {
         var machine = report.machine();
         var message =
                 ReportResponse.newBuilder()
+                        .setNodeId(report.nodeId())
+                        .setIncomplete(!report.isComplete())
+                        .setDiagnostics(DiagnosticsMessages.write(report.diagnostics()))
                         .setVersion(machine.version())
                         .setStartedMs(machine.startedMs())
                         .setClockDoubt(machine.clockDoubt())
@@ -73,6 +76,7 @@ final class ReportMessages {
         var message =
                 CoordinatedGroup.newBuilder()
                         .setGroup(GroupViews.listing(group.summary()))
+                        .setIdleSinceMs(group.idleSinceMs())
                         .putAllMemberLabels(group.memberLabels());
         var all = new TreeSet<>(group.subscribed());
         all.addAll(group.offsets().keySet());
@@ -93,9 +97,9 @@ final class ReportMessages {
         return message.build();
     }
 
-    static NodeReport read(int nodeId, ReportResponse message) {
+    static NodeReport read(ReportResponse message) {
         return new NodeReport(
-                nodeId,
+                message.getNodeId(),
                 new Machine(
                         message.getVersion(),
                         message.getStartedMs(),
@@ -117,8 +121,10 @@ final class ReportMessages {
                                                         each.getWrittenBytes(),
                                                         each.getReadBytes()))
                                 .toList()),
+                DiagnosticsMessages.read(message.getDiagnostics()),
                 message.getPartitionsList().stream().map(ReportMessages::partition).toList(),
-                message.getGroupsList().stream().map(ReportMessages::group).toList());
+                message.getGroupsList().stream().map(ReportMessages::group).toList(),
+                !message.getIncomplete());
     }
 
     private static LedPartition partition(dev.weir.api.internal.v1.LedPartition message) {
@@ -157,7 +163,8 @@ final class ReportMessages {
                 offsets,
                 owners,
                 subscribed,
-                message.getMemberLabelsMap());
+                message.getMemberLabelsMap(),
+                message.getIdleSinceMs());
     }
 
     static RecordPlace write(Place place) {

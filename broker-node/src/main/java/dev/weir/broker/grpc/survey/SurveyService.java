@@ -16,6 +16,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.grpc.UnaryCalls;
+import dev.weir.broker.health.HealthService;
 import dev.weir.broker.routing.NodeInquiry;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.survey.GroupSearch;
@@ -38,11 +39,14 @@ public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase
     private static final int ROWS_MAX = 1_000;
 
     private final SurveyRoom room;
+    private final HealthService health;
     private final NodeInquiry inquiry;
     private final UnaryCalls calls;
 
     /// @param inquiry finds a node that keeps the past
-    public SurveyService(SurveyRoom room, NodeInquiry inquiry, UnaryCalls calls) {
+    public SurveyService(
+            SurveyRoom room, HealthService health, NodeInquiry inquiry, UnaryCalls calls) {
+        this.health = health;
         this.room = room;
         this.inquiry = inquiry;
         this.calls = calls;
@@ -51,7 +55,7 @@ public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase
     @Override
     public void describeNodes(
             DescribeNodesRequest request, StreamObserver<DescribeNodesResponse> answer) {
-        calls.answer(answer, caller -> room.nodes(caller).thenApply(SurveyViews::nodes));
+        calls.answer(answer, caller -> health.nodes(caller).thenApply(SurveyViews::nodes));
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsResponse;
 import dev.weir.api.v1.TopicRow;
 import dev.weir.broker.grpc.group.GroupViews;
+import dev.weir.broker.health.HealthService;
 import dev.weir.broker.survey.GroupSearch;
 import dev.weir.broker.survey.SurveyRoom;
 import dev.weir.broker.survey.TopicSearch;
@@ -26,13 +27,13 @@ final class SurveyViews {
 
     private SurveyViews() {}
 
-    static DescribeNodesResponse nodes(SurveyRoom.Nodes nodes) {
+    static DescribeNodesResponse nodes(HealthService.Nodes nodes) {
         var response = DescribeNodesResponse.newBuilder().setAtMs(nodes.atMs());
         nodes.nodes().forEach(node -> response.addNodes(node(node)));
         return response.build();
     }
 
-    private static NodeDescription node(SurveyRoom.Node node) {
+    private static NodeDescription node(HealthService.Node node) {
         var registration = node.state().registration();
         var view =
                 NodeDescription.newBuilder()

@@ -5,11 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Why nobody leads a partition, and who is waited for.
-final class LeaderlessFindings {
+public final class LeaderlessFindings {
 
     private LeaderlessFindings() {}
 
-    static Finding of(PartitionFacts facts) {
+    /// Explains a partition that has no leader.
+    public static Finding of(PartitionFacts facts) {
         var state = facts.state();
         var complete = new ArrayList<>(state.isr());
         complete.addAll(state.elr());

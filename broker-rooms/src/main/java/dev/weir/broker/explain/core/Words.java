@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /// Numbers and nodes as people say them. Stateless.
-final class Words {
+public final class Words {
 
     private static final long MINUTE_MS = 60_000;
     private static final long HOUR_MS = 60 * MINUTE_MS;
@@ -22,7 +22,7 @@ final class Words {
     private Words() {}
 
     /// `node 1`, `nodes 1 and 2`.
-    static String nodes(Collection<Integer> nodes) {
+    public static String nodes(Collection<Integer> nodes) {
         return (nodes.size() == 1 ? "node " : "nodes ") + joined(nodes, " and ");
     }
 
@@ -40,12 +40,12 @@ final class Words {
     }
 
     /// `1 record`, `2 records`.
-    static String records(long count) {
+    public static String records(long count) {
         return count == 1 ? "1 record" : count + " records";
     }
 
     /// `800 ms`, `2.5 s`, `17 min`, `5 h`, `6 days`.
-    static String time(long ms) {
+    public static String time(long ms) {
         if (ms < 1_000) {
             return ms + " ms";
         }
@@ -60,39 +60,39 @@ final class Words {
     }
 
     /// The same, with seconds rounded up to whole ones.
-    static String wholeTime(long ms) {
+    public static String wholeTime(long ms) {
         return ms < 2 * MINUTE_MS ? (ms + 999) / 1_000 + " s" : time(ms);
     }
 
     /// As a shell takes it: whoever names things must not write commands.
-    static String argument(String text) {
+    public static String argument(String text) {
         boolean isPlain = text.chars().allMatch(c -> PLAIN.indexOf(c) >= 0);
         return isPlain ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
     /// `1 partition`, `2,000 partitions`.
-    static String partitions(int count) {
+    public static String partitions(int count) {
         return count == 1 ? "1 partition" : count(count) + " partitions";
     }
 
     /// `1,468`.
-    static String count(long number) {
+    public static String count(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 
     /// With a large first letter.
-    static String sentenceStart(String text) {
+    public static String sentenceStart(String text) {
         return text.isEmpty() ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
     /// The same with a full stop.
-    static String sentence(String text) {
+    public static String sentence(String text) {
         var start = sentenceStart(text);
         return start.isEmpty() || start.endsWith(".") ? start : start + ".";
     }
 
     /// `a, b and c`; of many only the first: `a, b, c and 17 more`.
-    static String some(List<String> names) {
+    public static String some(List<String> names) {
         if (names.size() > NAMED_MAX + 1) {
             return String.join(", ", names.subList(0, NAMED_MAX))
                     + " and "

@@ -14,8 +14,21 @@ import java.util.SortedSet;
 ///
 /// @param partitions those that it leads
 /// @param groups those that it coordinates
+/// @param isComplete false if partitions or groups are missing, because they did not respond in
+///   time or are still being loaded
 public record NodeReport(
-        int nodeId, Machine machine, List<LedPartition> partitions, List<GroupReport> groups) {
+        int nodeId,
+        Machine machine,
+        NodeDiagnostics diagnostics,
+        List<LedPartition> partitions,
+        List<GroupReport> groups,
+        boolean isComplete) {
+
+    /// Returns the report without partitions and groups, for a fenced node that may still believe
+    /// that it leads them.
+    public NodeReport withoutLeaderships() {
+        return new NodeReport(nodeId, machine, diagnostics, List.of(), List.of(), isComplete);
+    }
 
     /// The process and its disks.
     ///
@@ -65,10 +78,13 @@ public record NodeReport(
     /// @param owners member ids, by the partitions that they have
     /// @param subscribed all partitions that members want
     /// @param memberLabels by member id; see [MemberLabel]
+    /// @param idleSinceMs wall time at which its last member left or it last committed, whichever
+    ///   was later; meaningless while it has members
     public record GroupReport(
             GroupSummary summary,
             Map<TopicPartition, CommittedOffset> offsets,
             Map<TopicPartition, String> owners,
             SortedSet<TopicPartition> subscribed,
-            Map<String, String> memberLabels) {}
+            Map<String, String> memberLabels,
+            long idleSinceMs) {}
 }

@@ -45,7 +45,7 @@ class GroupLagTest {
     private GroupLag lag() {
         var group = new GroupSummary("g", GroupSummary.State.STABLE, 1, false);
         return GroupLag.of(
-                new GroupReport(group, offsets, Map.of(), subscribed, Map.of()),
+                new GroupReport(group, offsets, Map.of(), subscribed, Map.of(), 0),
                 ends,
                 times,
                 NOW_MS);

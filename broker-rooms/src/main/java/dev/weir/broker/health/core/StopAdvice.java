@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.explain.core;
+package dev.weir.broker.health.core;
 
+import dev.weir.broker.explain.core.Words;
 import dev.weir.metadata.record.PartitionState;
 
-import java.util.Collection;
 import java.util.List;
 
 /// Whether a node may be stopped now, as somebody asks who restarts them one by one.
@@ -12,20 +12,27 @@ import java.util.List;
 /// @param why what would, or what is to be known all the same; empty: nothing
 public record StopAdvice(boolean mayStop, String why) {
 
-    /// @param voters node ids of the metadata quorum
-    public static StopAdvice of(int nodeId, ClusterFacts facts, Collection<Integer> voters) {
-        if (facts.isAway(nodeId)) {
-            return new StopAdvice(true, "it does not run");
+    /// Evaluates one node. Nodes that did not respond are not counted on to take over, and no node
+    /// may be stopped while the state of the cluster is unknown.
+    public static StopAdvice of(int nodeId, ClusterFacts facts) {
+        var quorum = QuorumHealth.of(facts.survey(), facts.image()).orElse(null);
+        if (quorum == null || facts.image().offset() < quorum.metadataOffset()) {
+            return new StopAdvice(
+                    false, "node " + facts.nodeId() + " cannot tell the state of the cluster");
         }
-        if (voters.contains(nodeId)) {
-            long left = voters.stream().filter(id -> id != nodeId && !facts.isAway(id)).count();
-            if (voters.size() > 1 && left <= voters.size() / 2) {
-                return new StopAdvice(
-                        false,
-                        "the metadata quorum needs it: "
-                                + left
-                                + (left == 1 ? " other voter runs" : " other voters run"));
-            }
+        if (quorum.isAvailableVoter(nodeId)
+                && quorum.voters().size() > 1
+                && quorum.spareVoters() == 0) {
+            int left = quorum.availableVoters() - 1;
+            return new StopAdvice(
+                    false,
+                    "the metadata quorum needs it: "
+                            + left
+                            + (left == 1 ? " other voter is" : " other voters are")
+                            + " in contact");
+        }
+        if (facts.isAway(nodeId)) {
+            return new StopAdvice(true, "it does not serve");
         }
         int onlyCopies = 0;
         for (var topic : facts.image().topics().all()) {
@@ -38,7 +45,10 @@ public record StopAdvice(boolean mayStop, String why) {
                 if (!state.isr().contains(nodeId)) {
                     continue;
                 }
-                int others = state.isr().size() - 1;
+                long others =
+                        state.isr().stream()
+                                .filter(id -> id != nodeId && facts.hasResponded(id))
+                                .count();
                 if (state.replicas().size() == 1) {
                     onlyCopies++;
                 } else if (others == 0 || (others < needed && state.isr().size() >= needed)) {

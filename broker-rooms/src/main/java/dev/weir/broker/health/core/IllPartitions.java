@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.explain.core;
+package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.ClusterFinding.Subject;
+import dev.weir.broker.explain.core.LeaderWord;
+import dev.weir.broker.explain.core.LeaderlessFindings;
+import dev.weir.broker.explain.core.PartitionFacts;
+import dev.weir.broker.explain.core.Words;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
@@ -65,7 +70,7 @@ record IllPartitions(
         }
     }
 
-    static IllPartitions of(ClusterFacts facts) {
+    static IllPartitions of(ClusterFacts facts, boolean hasController) {
         var leaderless = new Kind();
         var belowMinimum = new Kind();
         var catchingUp = new Kind();
@@ -89,7 +94,7 @@ record IllPartitions(
         }
         var findings = new ArrayList<ClusterFinding>();
         if (!leaderless.names.isEmpty()) {
-            findings.add(leaderless(leaderless, facts));
+            findings.add(leaderless(leaderless, facts, hasController));
         }
         if (!belowMinimum.names.isEmpty()) {
             findings.add(belowMinimum(belowMinimum, facts));
@@ -101,7 +106,7 @@ record IllPartitions(
                 leaderless.names.size(), belowMinimum.names.size(), onOneCopy, findings);
     }
 
-    private static ClusterFinding leaderless(Kind kind, ClusterFacts facts) {
+    private static ClusterFinding leaderless(Kind kind, ClusterFacts facts, boolean hasController) {
         var example = kind.example();
         var why =
                 LeaderlessFindings.of(
@@ -110,9 +115,10 @@ record IllPartitions(
                                 example.topic(),
                                 example.partition(),
                                 facts.configs(),
-                                facts.hasController(),
+                                hasController,
                                 new LeaderWord.Unheard("there is none")));
         return ClusterFinding.broken(
+                        HealthCode.PARTITIONS_OFFLINE,
                         Subject.topic(example.topic().name()),
                         kind.subject("has no leader", "have no leader") + kind.among(),
                         Words.sentence(why.cause()) + " " + Words.sentence(why.advice()))
@@ -125,6 +131,7 @@ record IllPartitions(
         int inSync = example.state().isr().size();
         int needed = facts.minInsync(example.topic());
         return ClusterFinding.broken(
+                        HealthCode.PARTITIONS_UNDER_MIN_ISR,
                         Subject.topic(example.topic().name()),
                         kind.subject("takes", "take") + " no writes with acks=all" + kind.among(),
                         "%d of %d replicas %s in sync, min.insync.replicas asks for %d. %s is enough."
@@ -161,6 +168,7 @@ record IllPartitions(
                                 + " lack a replica in sync"
                                 + kind.among();
         return ClusterFinding.degraded(
+                        HealthCode.PARTITIONS_UNDER_REPLICATED,
                         Subject.topic(example.topic().name()),
                         title,
                         Words.sentence(

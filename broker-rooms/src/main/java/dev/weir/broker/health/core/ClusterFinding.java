@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.explain.core;
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.Severity;
 
 /// One thing that is wrong in the cluster. Immutable.
 ///
@@ -9,6 +12,7 @@ package dev.weir.broker.explain.core;
 /// @param command a command line that says more; empty: there is none
 /// @param sinceMs wall time; 0: not known
 public record ClusterFinding(
+        HealthCode code,
         Severity severity,
         boolean needsPerson,
         Subject subject,
@@ -16,14 +20,6 @@ public record ClusterFinding(
         String detail,
         String command,
         long sinceMs) {
-
-    /// How bad it is.
-    public enum Severity {
-        /// Something does not work.
-        BROKEN,
-        /// Everything works, with less in reserve, or late.
-        DEGRADED
-    }
 
     /// What it is about.
     ///
@@ -55,25 +51,38 @@ public record ClusterFinding(
         }
     }
 
-    static ClusterFinding broken(Subject subject, String title, String detail) {
-        return new ClusterFinding(Severity.BROKEN, true, subject, title, detail, "", 0);
+    static ClusterFinding broken(HealthCode code, Subject subject, String title, String detail) {
+        return new ClusterFinding(code, Severity.BROKEN, true, subject, title, detail, "", 0);
     }
 
-    static ClusterFinding degraded(Subject subject, String title, String detail) {
-        return new ClusterFinding(Severity.DEGRADED, true, subject, title, detail, "", 0);
+    static ClusterFinding degraded(HealthCode code, Subject subject, String title, String detail) {
+        return new ClusterFinding(code, Severity.DEGRADED, true, subject, title, detail, "", 0);
     }
 
     ClusterFinding mendingItself() {
-        return new ClusterFinding(severity, false, subject, title, detail, command, sinceMs);
+        return new ClusterFinding(code, severity, false, subject, title, detail, command, sinceMs);
     }
 
     ClusterFinding commanding(String newCommand) {
         return new ClusterFinding(
-                severity, needsPerson, subject, title, detail, newCommand, sinceMs);
+                code, severity, needsPerson, subject, title, detail, newCommand, sinceMs);
     }
 
     ClusterFinding since(long newSinceMs) {
         return new ClusterFinding(
-                severity, needsPerson, subject, title, detail, command, newSinceMs);
+                code, severity, needsPerson, subject, title, detail, command, newSinceMs);
+    }
+
+    /// Marks a finding that follows from metadata that may be out of date.
+    ClusterFinding asLastKnown() {
+        return new ClusterFinding(
+                code,
+                severity,
+                needsPerson,
+                subject,
+                "Last known: " + title,
+                detail,
+                command,
+                sinceMs);
     }
 }

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import picocli.CommandLine;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// The command, `explain cluster` and the metrics show the same evaluation of a real cluster.
+class HealthCommandTest {
+
+    private record Result(int exitCode, String out) {}
+
+    private static Result run(int port, String... arguments) {
+        var out = new StringWriter();
+        var all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--bootstrap", "127.0.0.1:" + port, "--via-bootstrap"));
+        int exitCode =
+                Weir.run(
+                        new PrintWriter(out),
+                        new PrintWriter(new StringWriter()),
+                        all.toArray(String[]::new));
+        return new Result(exitCode, out.toString());
+    }
+
+    private static <T> T await(Supplier<T> query, Predicate<T> condition) {
+        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        var result = query.get();
+        while (!condition.test(result) && System.nanoTime() - endNs < 0) {
+            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+            result = query.get();
+        }
+        assertThat(result).matches(condition);
+        return result;
+    }
+
+    private static Result awaitHealth(int port, String... parts) {
+        return await(
+                () -> run(port, "cluster", "health", "--output", "json"),
+                result -> Arrays.stream(parts).allMatch(result.out::contains));
+    }
+
+    private static void awaitMetrics(ThreeNodes cluster, List<Integer> ids, String... lines) {
+        await(
+                () ->
+                        ids.stream()
+                                .flatMap(id -> cluster.node(id).scrapeMetrics().lines())
+                                .filter(line -> line.startsWith("weir_cluster"))
+                                .toList(),
+                metrics -> metrics.containsAll(List.of(lines)));
+    }
+
+    @Test
+    @Tag("long")
+    void allViewsFollowProblemsStoppedNodesAndALostMajority(@TempDir Path directory) {
+        try (var cluster = ThreeNodes.start(directory, Map.of())) {
+            cluster.createTopic("orders", 3);
+            int port = cluster.node(1).port();
+            assertThat(awaitHealth(port, "\"status\":\"healthy\"").exitCode).isZero();
+            awaitMetrics(
+                    cluster,
+                    List.of(1, 2, 3),
+                    "weir_cluster_health_status 0.0",
+                    "weir_cluster_health_status NaN",
+                    "weir_cluster_spare_voters 1.0");
+
+            var problems = cluster.node(2).problems();
+            problems.raise(
+                    new NodeProblem(HealthCode.OTHER, Severity.DEGRADED, "a test", "Clear it."));
+            assertThat(awaitHealth(port, "\"status\":\"degraded\"", "Node 2: a test").exitCode)
+                    .isOne();
+            assertThat(run(port, "cluster", "health", "--wait", "--timeout", "60").exitCode)
+                    .isZero();
+            await(() -> run(port, "explain", "cluster").out, out -> out.contains("Clear it."));
+            awaitMetrics(
+                    cluster,
+                    List.of(1, 2, 3),
+                    "weir_cluster_findings{code=\"OTHER\",node=\"2\",severity=\"degraded\"} 1.0");
+            problems.clear(HealthCode.OTHER);
+            awaitHealth(port, "\"status\":\"healthy\"");
+
+            cluster.stop(3);
+            awaitHealth(port, "\"ready\":false", "NODE_DOWN");
+            assertThat(run(port, "cluster", "health", "--wait", "--timeout", "0").exitCode).isOne();
+            await(
+                    () -> run(port, "cluster", "quorum").out,
+                    out -> out.contains("NOT IN CONTACT") && out.contains("may still fail: 0"));
+            awaitMetrics(
+                    cluster,
+                    List.of(1, 2),
+                    "weir_cluster_health_status 1.0",
+                    "weir_cluster_spare_voters 0.0");
+
+            cluster.stop(2);
+            awaitHealth(port, "\"status\":\"unhealthy\"", "CONTROLLER");
+            awaitMetrics(
+                    cluster,
+                    List.of(1),
+                    "weir_cluster_leaderless_partitions NaN",
+                    "weir_cluster_absent_nodes NaN");
+        }
+    }
+
+    @Test
+    void statusIsUnknownIfNoNodeListens() {
+        var result = run(1, "cluster", "health", "--wait", "--timeout", "0", "--output", "json");
+
+        assertThat(result.exitCode).isOne();
+        assertThat(result.out)
+                .startsWith("{\"status\":\"unknown\",\"healthy\":false,\"ready\":false");
+    }
+
+    /// The node that is asked may be the one that was just started again.
+    @Test
+    void waitsForAListenerAsLongAsForReadiness() {
+        var command = new HealthCommand();
+        new CommandLine(command)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .parseArgs("--wait", "--timeout", "600");
+
+        assertThat(command.reachMs()).isEqualTo(600_000);
+    }
+}

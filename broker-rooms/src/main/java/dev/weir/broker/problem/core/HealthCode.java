@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.problem.core;
+
+import java.util.Arrays;
+
+/// Identifies the kind of a health finding. The names are public and stable: they appear in the
+/// API, in `weir cluster health --output json` and in the `code` label of `weir_cluster_findings`.
+/// `docs/health.md` describes each. They are sent by name, so their order has no meaning.
+public enum HealthCode {
+    // The metadata quorum.
+    NO_CONTROLLER,
+    CONTROLLER_UNRESPONSIVE,
+    VOTER_UNREACHABLE,
+    METADATA_STALE,
+
+    // Nodes and their addresses.
+    NODE_DOWN,
+    NODE_UNREACHABLE,
+    NODE_STALLED,
+    DUPLICATE_ADDRESS,
+    CLIENT_ADDRESS_UNREACHABLE,
+    REQUESTS_FAILING,
+    REPORT_INCOMPLETE,
+    GC_OVERLOADED,
+    CLOCK_UNRELIABLE,
+
+    // Disks.
+    DISK_FAILED,
+    DISK_FULL,
+    DISK_NEARLY_FULL,
+
+    // Partitions and replicas.
+    PARTITIONS_OFFLINE,
+    PARTITIONS_UNDER_MIN_ISR,
+    PARTITIONS_UNDER_REPLICATED,
+    HIGH_WATERMARK_STALLED,
+    REPLICAS_OFFLINE,
+    REPLICAS_CORRUPT,
+    REPLICAS_AHEAD,
+
+    // Consumer groups.
+    GROUP_LAGGING,
+    GROUP_WITHOUT_MEMBERS,
+
+    /// A problem that a newer node reports with a code that this version does not know.
+    OTHER;
+
+    /// Returns the code with this name, or [#OTHER] if there is none.
+    public static HealthCode parse(String name) {
+        return Arrays.stream(values())
+                .filter(code -> code.name().equals(name))
+                .findFirst()
+                .orElse(OTHER);
+    }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.problem.core;
+
+/// A condition that a component detected on its own node and that needs an operator. Immutable.
+///
+/// A `BROKEN` problem makes the cluster unhealthy and holds up `weir cluster health --wait`. A
+/// `DEGRADED` one makes it degraded and does not hold up a rolling restart.
+///
+/// @param message what is wrong, on one line; shown after "Node N: "
+/// @param remedy what the operator should do, in complete sentences on one line
+public record NodeProblem(HealthCode code, Severity severity, String message, String remedy) {}
