@@ -4,13 +4,17 @@ package dev.weir.broker;
 import dev.weir.broker.StopOrder.Part;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.LoopbackCheck;
+import dev.weir.broker.controller.ProcessIdentity;
 import dev.weir.broker.group.GroupCoordinators;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ServerIdentity;
 import dev.weir.broker.grpc.fetch.CopyReads;
 import dev.weir.broker.lifecycle.ClusterMembership;
 import dev.weir.broker.lifecycle.ControllerRequests;
+import dev.weir.broker.lifecycle.DuplicateMarker;
 import dev.weir.broker.lifecycle.GcMonitor;
+import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.broker.lifecycle.WorkAge;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
@@ -127,6 +131,8 @@ public final class BrokerNode implements AutoCloseable {
             BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
         BrokerNode node = null;
         try {
+            DuplicateMarker.requireAbsent(config.dataDir());
+            LoopbackCheck.run(config);
             node = new BrokerNode(Settings.identified(config), halt);
             node.open(opener);
             return node;
@@ -203,7 +209,9 @@ public final class BrokerNode implements AutoCloseable {
         NodeGauges.registerBudgets(metrics, services.budgets());
         var watch = new ProcessWatch(loop, replication::follow);
         parts.add(Part.PROCESS_WATCH, source.subscribe(watch)::close);
-        listen(loops, internalServices(metadata, services, replication), services, source);
+        var internal = internalServices(metadata, services, replication);
+        internal.add(identity(data, metadata));
+        listen(loops, internal, services, source);
         membership = join(data, metadata, workAge, requests);
         var _ = membership.live().thenRun(this::ready);
     }
@@ -242,6 +250,16 @@ public final class BrokerNode implements AutoCloseable {
         internal.addAll(metadata.services());
         internal.add(replication.service());
         return internal;
+    }
+
+    private ServerServiceDefinition identity(DataDirectories data, NodeMetadata metadata) {
+        var identity =
+                new ProcessIdentity(
+                        data.start().incarnation(),
+                        Settings.endpoint(config.internalAdvertisedAddress()),
+                        metadata.channels()::open);
+        metadata.identifyWith(identity);
+        return identity.bindService();
     }
 
     private ReplicationTransport replication(
@@ -399,9 +417,12 @@ public final class BrokerNode implements AutoCloseable {
         try {
             required(membership).live().join();
         } catch (CompletionException | CancellationException e) {
+            var cause = e.getCause() instanceof RuntimeException known ? known : e;
+            if (cause instanceof RegistrationException rejected && rejected.isDuplicate()) {
+                cause = DuplicateMarker.write(config.dataDir(), rejected);
+            }
             close();
-            var cause = e.getCause();
-            throw StartErrors.explain(cause instanceof RuntimeException known ? known : e);
+            throw StartErrors.explain(cause);
         }
     }
 

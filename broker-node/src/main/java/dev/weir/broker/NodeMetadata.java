@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
 
@@ -36,6 +37,9 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
     /// @param deafMs how long the threads that bring heartbeats have been standing still; asked by
     ///   another one
     void watchWork(LongSupplier workAgeMs, LongSupplier deafMs);
+
+    /// Sets how this node's controller, if it has one, identifies the process at an endpoint.
+    default void identifyWith(IdentityProbe probe) {}
 
     /// Hands over what only this node does for the others, while they still reach it.
     void handOver();

@@ -213,7 +213,7 @@ final class Settings {
                 : Math.max(PRODUCE_CREDIT_BYTES, config.get(BrokerConfigKey.MESSAGE_MAX_BYTES));
     }
 
-    private static Endpoint endpoint(HostPort address) {
+    static Endpoint endpoint(HostPort address) {
         return new Endpoint(address.host(), address.port());
     }
 }

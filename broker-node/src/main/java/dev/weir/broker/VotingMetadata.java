@@ -13,6 +13,7 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.watch.Subscription;
 import dev.weir.turns.NamedThreads;
@@ -107,6 +108,11 @@ final class VotingMetadata implements NodeMetadata {
     @Override
     public void watchWork(LongSupplier workAgeMs, LongSupplier deafMs) {
         quorum.watchWork(workAgeMs, deafMs);
+    }
+
+    @Override
+    public void identifyWith(IdentityProbe probe) {
+        quorum.identifyWith(probe);
     }
 
     @Override

@@ -12,7 +12,9 @@ import dev.weir.replica.shell.LocalPartition;
 import org.jspecify.annotations.Nullable;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 /// Judges a run. The first violation ends it.
@@ -37,6 +39,7 @@ import java.util.UUID;
 /// | R | one controller a term, decisions apply to the image they were made on, nobody goes back |
 /// | S | what a leader takes for the ISR of a partition epoch is what was committed |
 /// | T | nobody joins before the start of the leader's epoch |
+/// | U | a duplicate or a clone never displaces a running node, and a restart is never taken for one |
 /// | W | stale and repeated messages change nothing: judged by all of the above |
 final class Checker {
 
@@ -60,6 +63,7 @@ final class Checker {
     private final long[] lostInLife;
 
     private final Map<Long, Integer> controllers = new HashMap<>();
+    private final Set<UUID> duplicates = new HashSet<>();
     private @Nullable Violation violation;
     private int lastRecord;
 
@@ -153,6 +157,11 @@ final class Checker {
         for (var partition : partitions) {
             partition.replica(node.id()).died();
         }
+    }
+
+    /// A process starts that has the node id or an address of a running node.
+    void duplicateStarted(UUID incarnation) {
+        duplicates.add(incarnation);
     }
 
     /// The node will lose its power soon.
@@ -355,6 +364,10 @@ final class Checker {
             var last = before.brokers().broker(node);
             if (now.isPresent()
                     && !last.map(b -> b.incarnation()).equals(now.map(b -> b.incarnation()))) {
+                if (duplicates.contains(now.get().incarnation())) {
+                    fail("U", "a duplicate is registered: " + now.get().registration());
+                    return;
+                }
                 var sim = simulation.node(node);
                 if (now.get().incarnation().equals(sim.incarnation())) {
                     sim.registered();

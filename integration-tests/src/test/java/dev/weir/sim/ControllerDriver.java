@@ -8,10 +8,12 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerEffect;
 import dev.weir.metadata.controller.core.ControllerEvent;
 import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.controller.core.EndpointOccupant;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.ProposalOutcome;
+import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.MetadataBatch;
 
 import java.util.ArrayList;
@@ -57,6 +59,9 @@ final class ControllerDriver {
                     });
         }
     }
+
+    /// The timeout of an identity probe. Like the real one, it is below that of a broker's call.
+    private static final int IDENTIFY_MS = 200;
 
     private final Simulation simulation;
     private final Engine engine;
@@ -178,6 +183,9 @@ final class ControllerDriver {
                 case ControllerEffect.SessionEnded(var id, _, var cause) ->
                         engine.trace("controller: broker " + id + " is gone: " + cause);
                 case ControllerEffect.Probe probe -> probe(probe);
+                case ControllerEffect.Identify probe -> identify(probe);
+                case ControllerEffect.RegistrationRejected(_, var refusal) ->
+                        engine.trace("controller: rejected: " + refusal.message());
             }
         }
     }
@@ -232,5 +240,31 @@ final class ControllerDriver {
                                                         probe.probeId(),
                                                         probe.nodeId(),
                                                         !isSilent && target.life() == 0))));
+    }
+
+    private void identify(ControllerEffect.Identify probe) {
+        engine.on(
+                node,
+                1 + engine.below(20),
+                "identify",
+                () -> {
+                    var occupant = occupant(probe.endpoint());
+                    var result = new ControllerEvent.Identified(probe.probeId(), occupant);
+                    long delayMs = occupant instanceof EndpointOccupant.Unknown ? IDENTIFY_MS : 1;
+                    engine.on(node, delayMs, "identified", () -> post(() -> on(result)));
+                });
+    }
+
+    private EndpointOccupant occupant(Endpoint endpoint) {
+        for (var target : simulation.nodes()) {
+            if (target.internalEndpoint().equals(endpoint)
+                    && simulation.net().isOpen(node.id(), target.id())
+                    && target.respondsToProbes()) {
+                return target.isUp()
+                        ? new EndpointOccupant.Broker(target.incarnation())
+                        : new EndpointOccupant.None();
+            }
+        }
+        return new EndpointOccupant.Unknown();
     }
 }

@@ -31,6 +31,7 @@ final class Counters extends Tally {
     long readsOfOtherCopies;
     long begunAnew;
     long newIncarnations;
+    long rejectedDuplicates;
     long pauses;
     long cuts;
     long zombies;
@@ -67,6 +68,7 @@ final class Counters extends Tally {
         demand(missing, "disk copied from the last process", oldDisksOfThisProcess);
         demand(missing, "bit changed on a disk", changedBits);
         demand(missing, "mended place", mendedPlaces);
+        demand(missing, "rejected duplicate", rejectedDuplicates);
         return missing;
     }
 }

@@ -39,6 +39,7 @@ class PlantedBugTest {
                                 }
                             };
             search.accept(Scenario.CLUSTER, PlantedBugs.QUICK);
+            search.accept(Scenario.CLUSTER, PlantedIdentityBugs.QUICK);
             search.accept(Scenario.GROUPS, PlantedGroupBugs.QUICK);
             search.accept(Scenario.CLASSIC, PlantedClassicBugs.QUICK);
             search.accept(Scenario.FORWARDING, PlantedForwardBugs.QUICK);
@@ -88,6 +89,7 @@ class PlantedBugTest {
                         "disk of an earlier process",
                         "disk copied from the last process",
                         "bit changed on a disk",
-                        "mended place");
+                        "mended place",
+                        "rejected duplicate");
     }
 }

@@ -11,7 +11,6 @@ import dev.weir.log.PartitionId;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.ReplicaRequests;
 import dev.weir.replica.core.IsrOutcome;
@@ -88,8 +87,8 @@ final class SimBroker {
                 node.id(),
                 node.incarnation(),
                 0,
-                new Endpoint("node" + node.id(), 9092),
-                new Endpoint("node" + node.id(), 9402),
+                node.clientEndpoint(),
+                node.internalEndpoint(),
                 Optional.empty(),
                 List.of(storage.directoryId()),
                 1,
@@ -172,6 +171,8 @@ final class SimBroker {
                         engine.trace("node " + node.id() + (isLive ? " is live" : " is fenced"));
                 case LifecycleEffect.Waiting _ -> {}
                 case LifecycleEffect.LeadersMoved _ -> drain();
+                case LifecycleEffect.RejectedAsDuplicate(var reason) ->
+                        simulation.checker().fail("U", "a restart is rejected: " + reason);
                 case LifecycleEffect.Expelled(var reason) ->
                         simulation.checker().fail("R", "node " + node.id() + ": " + reason);
             }

@@ -7,6 +7,7 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.metadata.name.Endpoint;
 
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,8 @@ final class SimNode implements Engine.Process {
     private SimulatedDisk disk = new SimulatedDisk();
     private UUID directoryId;
     private int boot = 1;
+    private String host;
+    private boolean dropsProbes;
     private long lives;
     private long life;
     private long stoppedUntilMs;
@@ -48,6 +51,7 @@ final class SimNode implements Engine.Process {
     SimNode(Simulation simulation, int id, boolean isVoter) {
         this.simulation = simulation;
         this.id = id;
+        this.host = "node" + id;
         this.directoryId = simulation.uuid();
         NodeStorage.format(disk, simulation.clusterId(), id, directoryId);
         this.voter = isVoter ? new Voter(this, simulation) : null;
@@ -67,6 +71,28 @@ final class SimNode implements Engine.Process {
 
     UUID directoryId() {
         return directoryId;
+    }
+
+    Endpoint clientEndpoint() {
+        return new Endpoint(host, 9092);
+    }
+
+    Endpoint internalEndpoint() {
+        return new Endpoint(host, 9402);
+    }
+
+    /// Gives the machine a new address; nothing responds at the old one. The process must be down.
+    void changeAddress() {
+        host += "-moved";
+    }
+
+    /// Sets whether a firewall drops the controller's identity probes.
+    void dropProbes(boolean drops) {
+        dropsProbes = drops;
+    }
+
+    boolean respondsToProbes() {
+        return !dropsProbes && !isStopped();
     }
 
     int boot() {

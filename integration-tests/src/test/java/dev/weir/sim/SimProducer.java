@@ -78,6 +78,11 @@ final class SimProducer {
             return;
         }
         engine.at(1 + engine.below(2 * paceMs), "send", this::send);
+        sendBurst();
+    }
+
+    /// Sends one record, or a few, to a random partition.
+    void sendBurst() {
         int partition = engine.below(partitions.size());
         var burst = engine.below(8) == 0 ? 1 + engine.below(6) : 1;
         for (int i = 0; i < burst; i++) {

@@ -82,6 +82,9 @@ final class Simulation {
             if (checker.violation() == null) {
                 oldDisks.finish();
             }
+            if (checker.violation() == null) {
+                DuplicateNodes.run(this);
+            }
         } catch (RuntimeException | Error e) {
             checker.broken("simulation", e);
         }

@@ -35,6 +35,12 @@ public record ControllerAccess(
         IntFunction<@Nullable Channel> heartbeats,
         LongFunction<CompletionStage<ClusterImage>> imageAtLeast) {
 
+    /// Whether the controller of `voterId` runs in this process. Equal node ids are not enough: a
+    /// broker outside the quorum may have been given the id of a voter by mistake.
+    boolean isLocal(int voterId) {
+        return local != null && voterId == nodeId;
+    }
+
     /// Where to send heartbeats: the leader that this node believes in, else each other voter in
     /// turn, who may know one. A voter whose disk hangs hears of no new leader by itself, as it
     /// cannot write down that there was an election.

@@ -153,7 +153,7 @@ final class RemoteSession implements BrokerSession {
         var target =
                 believed.isEmpty() && hint.isPresent() ? hint : access.leaderOrVoter(guesses++);
         hint = OptionalInt.empty();
-        if (target.isPresent() && target.getAsInt() == access.nodeId()) {
+        if (target.isPresent() && access.isLocal(target.getAsInt())) {
             // The local session says it all.
             return;
         }

@@ -85,7 +85,7 @@ final class Submission {
         }
 
         var local = access.local();
-        if (target.isEmpty() || target.getAsInt() == access.nodeId()) {
+        if (target.isEmpty() || access.isLocal(target.getAsInt())) {
             if (local == null) {
                 ended(target, new CommandOutcome.NotController(OptionalInt.empty()));
             } else {
@@ -221,7 +221,7 @@ final class Submission {
     /// The answer promises that this node's image shows the effect. Where the image is late, the
     /// commit is true all the same, and is told when the caller's time is over.
     private void committed(OptionalInt asked, CommandOutcome.Committed committed) {
-        if (asked.isPresent() && asked.getAsInt() == access.nodeId()) {
+        if (asked.isPresent() && access.isLocal(asked.getAsInt())) {
             answer.complete(committed);
             return;
         }

@@ -69,7 +69,11 @@ public final class ControllerErrors {
             case QUORUM_AT_RISK -> of(ErrorReason.QUORUM_AT_RISK, refusal);
             case VOTER_NOT_READY -> of(ErrorReason.VOTER_NOT_READY, refusal);
             case VOTER_CHANGE_IN_PROGRESS -> of(ErrorReason.VOTER_CHANGE_IN_PROGRESS, refusal);
-            case STALE_PARTITION_EPOCH, INELIGIBLE_REPLICA, WRONG_DIRECTORY ->
+            case STALE_PARTITION_EPOCH,
+                    INELIGIBLE_REPLICA,
+                    WRONG_DIRECTORY,
+                    DUPLICATE_NODE_ID,
+                    DUPLICATE_ADDRESS ->
                     of(ErrorReason.INVALID_REQUEST, refusal);
         };
     }

@@ -304,6 +304,8 @@ public final class ClusterMembership implements AutoCloseable {
                             node.quorum().get());
             case LifecycleEffect.LeadersMoved(var left) -> leadersMoved.complete(left);
             case LifecycleEffect.Expelled(var reason) -> expel(reason);
+            case LifecycleEffect.RejectedAsDuplicate(var reason) ->
+                    live.completeExceptionally(new RegistrationException(reason, true));
         }
     }
 

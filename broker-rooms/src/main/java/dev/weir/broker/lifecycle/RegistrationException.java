@@ -6,8 +6,20 @@ public final class RegistrationException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
+    private final boolean isDuplicate;
+
     /// @param message one line, cause and cure
     public RegistrationException(String message) {
+        this(message, false);
+    }
+
+    RegistrationException(String message, boolean isDuplicate) {
         super(message);
+        this.isDuplicate = isDuplicate;
+    }
+
+    /// Whether a running process has this node's id. See [DuplicateMarker].
+    public boolean isDuplicate() {
+        return isDuplicate;
     }
 }

@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerEffect;
 import dev.weir.metadata.controller.core.ControllerEvent;
 import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.controller.core.EndpointOccupant;
 import dev.weir.metadata.controller.core.Refusal;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -74,6 +75,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
 
     private volatile LongSupplier deafMs = () -> 0;
     private volatile Set<Integer> successors = Set.of();
+    private volatile IdentityProbe identityProbe;
     private volatile boolean isActive;
     private volatile boolean isStopped;
 
@@ -95,6 +97,11 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
         this.nodeId = nodeId;
         this.tickMs = settings.tickMs();
         this.probe = probe;
+        this.identityProbe =
+                endpoint ->
+                        probe.isRefused(endpoint)
+                                ? new EndpointOccupant.None()
+                                : new EndpointOccupant.Unknown();
         this.halt = halt;
         this.thread = new Thread(this::run, "weir-controller-" + nodeId);
         this.thread.setDaemon(true);
@@ -115,6 +122,12 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     ///   the core gives all brokers the time that a tick is late. Asked by this loop's thread.
     public void hearsLate(LongSupplier newDeafMs) {
         deafMs = newDeafMs;
+    }
+
+    /// Sets how the controller asks an endpoint for its process. Until this is called, it can only
+    /// find out that a connection is refused. Thread-safe.
+    public void identifyWith(IdentityProbe newProbe) {
+        identityProbe = newProbe;
     }
 
     /// Returns the nodes to which this one should hand the controller role, as of the last tick.
@@ -303,6 +316,12 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
                             },
                             incarnation);
             case ControllerEffect.Probe target -> probe(target);
+            case ControllerEffect.Identify target -> identify(target);
+            case ControllerEffect.RegistrationRejected(var rejectedId, var refusal) ->
+                    LOG.warn(
+                            "Rejected a registration as node {}: {}",
+                            rejectedId,
+                            refusal.message());
         }
     }
 
@@ -343,6 +362,20 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
                                                 target.probeId(),
                                                 target.nodeId(),
                                                 probe.isRefused(target.endpoint()))));
+    }
+
+    private void identify(ControllerEffect.Identify target) {
+        Thread.ofVirtual()
+                .name("weir-identify")
+                .start(
+                        () -> {
+                            EndpointOccupant occupant = new EndpointOccupant.Unknown();
+                            try {
+                                occupant = identityProbe.identify(target.endpoint());
+                            } finally {
+                                enqueue(new ControllerEvent.Identified(target.probeId(), occupant));
+                            }
+                        });
     }
 
     private MetadataLog metadataLog() {

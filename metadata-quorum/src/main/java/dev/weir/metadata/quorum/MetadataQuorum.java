@@ -5,6 +5,7 @@ import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.ControllerLoop;
+import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RepeatedProbe;
 import dev.weir.metadata.controller.TcpBrokerProbe;
 import dev.weir.metadata.controller.core.ConfigRules;
@@ -248,6 +249,12 @@ public final class MetadataQuorum implements AutoCloseable {
         watch.countOn(workAgeMs);
         watch.handOverTo(controller::successors);
         controller.hearsLate(deafMs);
+    }
+
+    /// Sets how the controller finds out whether a registered process still runs when another one
+    /// claims its node id or address.
+    public void identifyWith(IdentityProbe probe) {
+        controller.identifyWith(probe);
     }
 
     /// The way to the controller.

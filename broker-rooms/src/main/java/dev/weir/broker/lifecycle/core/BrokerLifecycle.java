@@ -229,6 +229,11 @@ public final class BrokerLifecycle {
                 effects.add(new Follow(offset));
             }
             case CommandOutcome.Refused(var refusal, _)
+                    when refusal.code() == Refusal.Code.DUPLICATE_NODE_ID -> {
+                phase = Phase.EXPELLED;
+                effects.add(new LifecycleEffect.RejectedAsDuplicate(refusal.message()));
+            }
+            case CommandOutcome.Refused(var refusal, _)
                     when refusal.code() != Refusal.Code.STALE_REGISTRATION
                             && refusal.code() != Refusal.Code.BUSY -> {
                 phase = Phase.EXPELLED;

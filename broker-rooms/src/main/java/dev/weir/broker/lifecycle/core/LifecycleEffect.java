@@ -48,4 +48,10 @@ public sealed interface LifecycleEffect {
     ///
     /// @param reason one line, cause and cure
     record Expelled(String reason) implements LifecycleEffect {}
+
+    /// A running process has this node's id. This process must exit, and its data directory must
+    /// not be started again until an operator has decided which of the two is the node. Once.
+    ///
+    /// @param reason the controller's description of the conflict
+    record RejectedAsDuplicate(String reason) implements LifecycleEffect {}
 }

@@ -78,6 +78,7 @@ public final class ActiveController {
     private final ControllerSettings settings;
     private final ConfigRules configRules;
     private final BrokerSessions sessions;
+    private final RegistrationGuard guard;
     private final LogEnds logEnds = new LogEnds();
     private final FaultyReplicas faults = new FaultyReplicas();
     private final HeardLeaders heardLeaders = new HeardLeaders();
@@ -100,6 +101,7 @@ public final class ActiveController {
         this.settings = settings;
         this.configRules = configRules;
         sessions = new BrokerSessions(settings);
+        guard = new RegistrationGuard(settings);
     }
 
     /// Reacts to one event.
@@ -128,9 +130,10 @@ public final class ActiveController {
                             .filter(_ -> !(phase instanceof Phase.Standby))
                             .ifPresent(effects::add);
             case ProbeFinished probe -> {
-                sessions.probed(probe).ifPresent(effects::add);
+                sessions.probed(probe).ifPresent(ended -> connectionRefused(ended, effects));
                 isUpkeepDue = true;
             }
+            case ControllerEvent.Identified result -> identified(result, effects);
             case Tick _ -> tick(nowMs, effects);
         }
         upkeep(effects);
@@ -187,6 +190,7 @@ public final class ActiveController {
         }
         waiting.forEach(c -> effects.add(new Reply(c.commandId(), ELSEWHERE)));
         waiting.clear();
+        guard.clear().forEach(id -> effects.add(new Reply(id, ELSEWHERE)));
         if (!(phase instanceof Phase.Standby)) {
             effects.add(new Renounced(reason));
         }
@@ -201,6 +205,7 @@ public final class ActiveController {
         var ended = sessions.tick(decided().brokers(), nowMs);
         effects.addAll(ended);
         isUpkeepDue |= !ended.isEmpty();
+        guard.tick(decided().brokers(), sessions.live(decided().brokers()));
         if (phase instanceof Phase.Waiting(var term, var untilMs) && nowMs >= untilMs) {
             activate(term, effects);
         }
@@ -286,6 +291,32 @@ public final class ActiveController {
         }
     }
 
+    private void connectionRefused(ControllerEffect ended, List<ControllerEffect> effects) {
+        effects.add(ended);
+        if (ended instanceof ControllerEffect.SessionEnded(var nodeId, var incarnation, _)) {
+            guard.connectionRefused(nodeId, incarnation);
+        }
+    }
+
+    /// Resumes the registration that waited for this probe.
+    private void identified(ControllerEvent.Identified result, List<ControllerEffect> effects) {
+        var brokers = decided().brokers();
+        var verdict =
+                guard.probed(result.probeId(), result.occupant(), brokers, sessions.live(brokers));
+        if (verdict.isEmpty()) {
+            return;
+        }
+        switch (verdict.get()) {
+            case RegistrationGuard.Verdict.Admit(var received) -> receive(received, effects);
+            case RegistrationGuard.Verdict.Retry(var id, var refusal) ->
+                    effects.add(new Reply(id, new Refused(refusal, applied.offset())));
+            case RegistrationGuard.Verdict.Reject(var id, var nodeId, var refusal) -> {
+                effects.add(new ControllerEffect.RegistrationRejected(nodeId, refusal));
+                effects.add(new Reply(id, new Refused(refusal, applied.offset())));
+            }
+        }
+    }
+
     private void receive(CommandReceived command, List<ControllerEffect> effects) {
         switch (phase) {
             case Phase.Standby _ -> effects.add(new Reply(command.commandId(), ELSEWHERE));
@@ -320,6 +351,11 @@ public final class ActiveController {
     private void decide(
             CommandReceived received, long term, Pending pending, List<ControllerEffect> effects) {
         var context = context(pending);
+        var held = guard.intercept(received, context.image().brokers(), context.streams());
+        if (held.isPresent()) {
+            effects.add(held.get());
+            return;
+        }
         var id = received.commandId();
         switch (CommandDecider.decide(received.command(), context)) {
             case Decision.Refuse(var refusal) ->

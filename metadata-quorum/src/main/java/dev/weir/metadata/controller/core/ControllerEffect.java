@@ -79,4 +79,17 @@ public sealed interface ControllerEffect {
             SILENT
         }
     }
+
+    /// Ask an endpoint which broker process listens there. Exactly one [ControllerEvent.Identified]
+    /// must follow, within seconds.
+    ///
+    /// @param probeId identifies the result
+    /// @param endpoint the internal endpoint of a registered broker
+    record Identify(long probeId, Endpoint endpoint) implements ControllerEffect {}
+
+    /// Report to operators that a process was rejected because a running node has its node id or
+    /// one of its addresses.
+    ///
+    /// @param nodeId the node id that the rejected process has
+    record RegistrationRejected(int nodeId, Refusal refusal) implements ControllerEffect {}
 }

@@ -71,6 +71,11 @@ public sealed interface ControllerEvent {
     /// @param isRefused whether the connection was refused: nothing listens there
     record ProbeFinished(long probeId, int nodeId, boolean isRefused) implements ControllerEvent {}
 
+    /// The result of a [ControllerEffect.Identify].
+    ///
+    /// @param probeId as in the effect
+    record Identified(long probeId, EndpointOccupant occupant) implements ControllerEvent {}
+
     /// The periodic timer, every [ControllerSettings#tickMs] unless the node is in standby.
     record Tick() implements ControllerEvent {}
 }

@@ -44,6 +44,10 @@ public record Refusal(Code code, String message) {
         INELIGIBLE_REPLICA,
         /// A log directory of another broker, or one that the broker does not have.
         WRONG_DIRECTORY,
+        /// A running process has the node id that another one tries to register.
+        DUPLICATE_NODE_ID,
+        /// A running node has an address that another one tries to register.
+        DUPLICATE_ADDRESS,
         /// The broker still has a session or replicas.
         BROKER_IN_USE,
         /// No such voter in the quorum.

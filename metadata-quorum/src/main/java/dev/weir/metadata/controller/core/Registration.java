@@ -5,6 +5,7 @@ import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
@@ -48,6 +49,18 @@ final class Registration {
     /// Decides [ControllerCommand.AskRegistration].
     static Decision current(int nodeId, DecisionContext context) {
         return Decision.accept(new CommandResult.CurrentRegistration(number(nodeId, context)));
+    }
+
+    /// Whether [#decide] responds to the command without registering a new process.
+    static boolean isRepeatedOrStale(RegisterBroker command, BrokersImage brokers) {
+        return brokers.broker(command.nodeId())
+                .map(BrokerState::registration)
+                .map(
+                        known ->
+                                known.incarnation().equals(command.incarnation())
+                                        || known.registrationNumber()
+                                                != command.replacesRegistration())
+                .orElse(command.replacesRegistration() != 0);
     }
 
     static Decision decide(RegisterBroker command, DecisionContext context) {

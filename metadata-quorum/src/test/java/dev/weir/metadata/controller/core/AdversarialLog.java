@@ -342,15 +342,21 @@ final class AdversarialLog {
     }
 
     private void on(Node node, ControllerEvent event) {
+        var probeIds = new ArrayList<Long>();
         for (var effect : node.controller.on(event, nowMs)) {
             switch (effect) {
                 case ControllerEffect.Propose propose -> hold(node, propose);
                 case ControllerEffect.Activated _ -> node.pendingHead = node.head;
                 case ControllerEffect.Reply(var id, var outcome) -> told(node, id, outcome);
+                case ControllerEffect.Identify(var probeId, _) -> probeIds.add(probeId);
                 case ControllerEffect.Renounced _,
+                        ControllerEffect.RegistrationRejected _,
                         ControllerEffect.Probe _,
                         ControllerEffect.SessionEnded _ -> {}
             }
+        }
+        for (long probeId : probeIds) {
+            on(node, new ControllerEvent.Identified(probeId, new EndpointOccupant.None()));
         }
     }
 

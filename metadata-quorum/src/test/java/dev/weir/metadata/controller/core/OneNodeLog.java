@@ -76,6 +76,8 @@ final class OneNodeLog {
                 case ControllerEffect.Activated _,
                         ControllerEffect.Renounced _,
                         ControllerEffect.Probe _,
+                        ControllerEffect.Identify _,
+                        ControllerEffect.RegistrationRejected _,
                         ControllerEffect.SessionEnded _ -> {}
             }
         }

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.lifecycle.DuplicateMarker;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+
+/// Brokers that claim the node id or an address of a running node.
+class DuplicateNodeTest {
+
+    @TempDir private Path directory;
+    private TestNode controller;
+
+    @BeforeEach
+    void startController() {
+        controller = TestNode.start(directory.resolve("controller"), Map.of());
+    }
+
+    @AfterEach
+    void stopController() {
+        controller.close();
+        assertThat(controller.halts()).isEmpty();
+    }
+
+    @Test
+    void rejectsBrokerWithTheIdOfTheController() {
+        var duplicate = formatted(1, "duplicate", Map.of());
+
+        assertThatThrownBy(() -> start(duplicate))
+                .isInstanceOf(BrokerStartException.class)
+                .hasMessageContainingAll(
+                        "node.id=1 is in use",
+                        controller.config().internalAdvertisedAddress().toString(),
+                        "set an unused node.id");
+
+        try (var client =
+                WeirClient.connect(
+                        ConnectionConfig.of(controller.config().listenAddress().toString()))) {
+            assertThat(client.admin().describeCluster().brokers()).hasSize(1);
+        }
+    }
+
+    @Test
+    void rejectedCloneStaysOutWhileTheOriginalIsDownUntilTheMarkerIsDeleted() throws IOException {
+        var original = formatted(2, "original", Map.of());
+        start(original).close();
+        var clone = broker(2, "clone", Map.of());
+        copy(original.dataDir(), clone.dataDir());
+        var marker = clone.dataDir().resolve(DuplicateMarker.FILE);
+
+        try (var _ = start(original)) {
+            assertThatThrownBy(() -> start(clone))
+                    .hasMessageContainingAll("a copy of that node's", marker.toString());
+        }
+        assertThatThrownBy(() -> start(clone))
+                .isInstanceOf(BrokerStartException.class)
+                .hasMessageContainingAll("refused as a duplicate", "node.id=2", marker.toString());
+
+        Files.delete(marker);
+        start(clone).close();
+    }
+
+    @Test
+    void rejectsAdvertisedAddressOfARunningNode() {
+        var taken = controller.config().advertisedAddress().toString();
+        var config = formatted(2, "second", Map.of("advertised.address", taken));
+
+        assertThatThrownBy(() -> start(config))
+                .isInstanceOf(BrokerStartException.class)
+                .hasMessageContainingAll("advertised.address=" + taken, "used by node 1");
+
+        start(broker(2, "second", Map.of())).close();
+    }
+
+    @Test
+    void admitsBrokersThatSwapAddressesWhenTheyRestart() {
+        var second = formatted(2, "second", Map.of());
+        var third = formatted(3, "third", Map.of());
+        start(second).close();
+        start(third).close();
+
+        try (var _ = start(broker(2, "second", addressesOf(third)))) {
+            start(broker(3, "third", addressesOf(second))).close();
+        }
+    }
+
+    private static Map<String, String> addressesOf(BrokerConfig config) {
+        return Map.of(
+                "listen.address", config.listenAddress().toString(),
+                "internal.listen.address", config.internalListenAddress().toString());
+    }
+
+    private static BrokerNode start(BrokerConfig config) {
+        return BrokerNode.start(config, (_, _) -> {});
+    }
+
+    private BrokerConfig formatted(int nodeId, String name, Map<String, String> overrides) {
+        var config = broker(nodeId, name, overrides);
+        TestNode.format(config);
+        return config;
+    }
+
+    private BrokerConfig broker(int nodeId, String name, Map<String, String> overrides) {
+        UUID clusterId = controller.config().clusterId();
+        var settings = TestNode.settings(directory.resolve(name), clusterId);
+        settings.remove("quorum.voters");
+        settings.put("node.id", String.valueOf(nodeId));
+        settings.put("cluster.bootstrap", controller.config().internalListenAddress().toString());
+        settings.putAll(overrides);
+        return BrokerConfig.of(settings);
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        Files.createDirectories(to.getParent());
+        try (var paths = Files.walk(from)) {
+            for (var path : paths.toList()) {
+                Files.copy(path, to.resolve(from.relativize(path).toString()));
+            }
+        }
+    }
+}
