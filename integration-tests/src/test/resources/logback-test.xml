@@ -6,6 +6,8 @@
     </encoder>
   </appender>
   <logger name="org.apache.ratis" level="ERROR"/>
+  <!-- Kafka's clients warn of every retry, which fills the output of tests that stop nodes. -->
+  <logger name="org.apache.kafka.clients" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="stderr"/>
   </root>

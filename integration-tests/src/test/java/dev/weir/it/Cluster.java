@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -166,9 +167,10 @@ final class Cluster implements AutoCloseable {
         return node;
     }
 
-    private static void append(Path file, String text) {
+    /// Appends to a file, which is created if it does not exist.
+    static void append(Path file, String text) {
         try {
-            Files.writeString(file, Files.readString(file) + text);
+            Files.writeString(file, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

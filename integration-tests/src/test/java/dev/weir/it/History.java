@@ -13,7 +13,15 @@ import java.util.Map;
 ///   in the order in which it got them
 /// @param stored what each partition holds when all is over, in the order of one read from its
 ///   start to its high watermark
-record History(List<Sent> sent, List<Read> read, Map<TopicPartition, List<Stored>> stored) {
+/// @param assignments every assignment of a partition to a group member; the records that members
+///   got are in `read`, each before any commit that covers it was sent
+/// @param commits every offset that a group member tried to commit
+record History(
+        List<Sent> sent,
+        List<Read> read,
+        Map<TopicPartition, List<Stored>> stored,
+        List<Assignment> assignments,
+        List<Commit> commits) {
 
     /// Names a record; it is part of the record's value, so that it can be told from what is
     /// stored.
@@ -47,9 +55,27 @@ record History(List<Sent> sent, List<Read> read, Map<TopicPartition, List<Stored
     /// A record that is there in the end.
     record Stored(long offset, RecordId id, int crc) {}
 
+    /// A partition was assigned to a group member.
+    ///
+    /// @param reader identifies the member's reads until it gives the partition up
+    record Assignment(String group, int reader, TopicPartition partition, long atNs) {}
+
+    /// A commit of the next offset to read.
+    ///
+    /// @param isAcknowledged `false` if it failed; it may still take effect at any later time
+    /// @param atNs when the member learned the outcome
+    record Commit(
+            String group,
+            TopicPartition partition,
+            long offset,
+            boolean isAcknowledged,
+            long atNs) {}
+
     History {
         sent = List.copyOf(sent);
         read = List.copyOf(read);
         stored = Map.copyOf(stored);
+        assignments = List.copyOf(assignments);
+        commits = List.copyOf(commits);
     }
 }

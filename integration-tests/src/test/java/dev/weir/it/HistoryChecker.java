@@ -2,6 +2,8 @@
 package dev.weir.it;
 
 import dev.weir.client.TopicPartition;
+import dev.weir.it.History.Assignment;
+import dev.weir.it.History.Commit;
 import dev.weir.it.History.Outcome;
 import dev.weir.it.History.Read;
 import dev.weir.it.History.RecordId;
@@ -46,7 +48,13 @@ final class HistoryChecker {
         /// A record that was refused is not there.
         NOTHING_REFUSED_IS_STORED,
         /// One read from start to end gets rising offsets.
-        OFFSETS_RISE
+        OFFSETS_RISE,
+        /// A group member never starts after a record that no member has received.
+        GROUP_SKIPS_NO_RECORD,
+        /// A group member never starts before a commit that was acknowledged before its assignment.
+        GROUP_RESUMES_AT_COMMIT,
+        /// Every group receives every acknowledged record.
+        GROUP_REACHES_THE_END
     }
 
     /// A broken promise.
@@ -83,6 +91,10 @@ final class HistoryChecker {
         checkInvented(partition, sent, byOffset);
         checkReads(partition, byOffset);
         checkOrderInTime(partition, sent, offsets);
+        history.assignments().stream()
+                .map(Assignment::group)
+                .distinct()
+                .forEach(group -> checkGroup(group, partition, sent, byOffset));
     }
 
     /// Offsets, duplicates and the producers' order, from what is stored alone. Fills the two maps.
@@ -224,6 +236,65 @@ final class HistoryChecker {
                         record + " at " + offset + " was sent after " + highest + " was known");
             }
         }
+    }
+
+    /// Checks where each assignment starts. The rules for readers cover the rest of it.
+    private void checkGroup(
+            String group,
+            TopicPartition partition,
+            List<Sent> sent,
+            TreeMap<Long, Stored> byOffset) {
+        var assignments = new HashMap<Integer, Assignment>();
+        history.assignments().stream()
+                .filter(each -> each.group().equals(group) && each.partition().equals(partition))
+                .forEach(each -> assignments.put(each.reader(), each));
+        var commits =
+                history.commits().stream()
+                        .filter(each -> each.group().equals(group))
+                        .filter(each -> each.partition().equals(partition))
+                        .toList();
+        var started = new HashSet<Integer>();
+        var highest = -1L;
+        for (var read : history.read()) {
+            var assignment = assignments.get(read.reader());
+            if (assignment == null) {
+                continue;
+            }
+            if (started.add(read.reader())) {
+                var unread = byOffset.higherKey(highest);
+                if (unread != null && unread < read.offset()) {
+                    found(
+                            Rule.GROUP_SKIPS_NO_RECORD,
+                            partition,
+                            assignment + " starts at " + read.offset() + " and skips " + unread);
+                }
+                checkStart(assignment, read.offset(), commits);
+            }
+            highest = Math.max(highest, read.offset());
+        }
+        for (var record : sent) {
+            if (record.outcome() instanceof Outcome.Acknowledged ack && ack.offset() > highest) {
+                found(Rule.GROUP_REACHES_THE_END, partition, group + " never received " + record);
+                return;
+            }
+        }
+    }
+
+    private void checkStart(Assignment assignment, long start, List<Commit> commits) {
+        // A commit that timed out can arrive after a later one and replace it, as in Kafka.
+        if (commits.stream().anyMatch(each -> !each.isAcknowledged() && each.offset() == start)) {
+            return;
+        }
+        commits.stream()
+                .filter(each -> each.isAcknowledged() && each.atNs() < assignment.atNs())
+                .filter(each -> each.offset() > start)
+                .max(Comparator.comparingLong(Commit::offset))
+                .ifPresent(
+                        commit ->
+                                found(
+                                        Rule.GROUP_RESUMES_AT_COMMIT,
+                                        assignment.partition(),
+                                        assignment + " starts at " + start + " after " + commit));
     }
 
     private void found(Rule rule, TopicPartition partition, String text) {

@@ -4,6 +4,8 @@ package dev.weir.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.TopicPartition;
+import dev.weir.it.History.Assignment;
+import dev.weir.it.History.Commit;
 import dev.weir.it.History.Outcome;
 import dev.weir.it.History.Read;
 import dev.weir.it.History.RecordId;
@@ -25,6 +27,8 @@ class HistoryCheckerTest {
     private final List<Sent> sent = new ArrayList<>();
     private final List<Read> read = new ArrayList<>();
     private final List<Stored> stored = new ArrayList<>();
+    private final List<Assignment> assignments = new ArrayList<>();
+    private final List<Commit> commits = new ArrayList<>();
 
     @Test
     void findsNothingInAHistoryOfTwoProducersWhereAllIsWell() {
@@ -248,13 +252,105 @@ class HistoryCheckerTest {
         stored(0, 1, 0);
         unknown(1, 0, 10);
 
-        assertThat(HistoryChecker.check(new History(sent, read, Map.of(PARTITION, stored))))
+        assertThat(HistoryChecker.check(history()))
                 .singleElement()
                 .satisfies(found -> assertThat(found.partition()).isEqualTo(other));
     }
 
+    @Test
+    void acceptsAMemberThatRereadsUncommittedRecords() {
+        acknowledgedAndStored(4);
+        member("g", 1, 100, 0, 3);
+        commit("g", 2, true, 110);
+        commit("g", 3, false, 120);
+        member("g", 2, 130, 2, 4);
+
+        assertThat(check()).isEmpty();
+    }
+
+    @Test
+    void findsAMemberThatStartsAfterAnUnreadRecord() {
+        acknowledgedAndStored(4);
+        member("other", 3, 90, 0, 4);
+        member("g", 1, 100, 0, 2);
+        member("g", 2, 130, 3, 4);
+
+        assertThat(check()).containsExactly(Rule.GROUP_SKIPS_NO_RECORD);
+    }
+
+    @Test
+    void findsAGroupThatSkipsTheFirstRecord() {
+        acknowledgedAndStored(2);
+        member("g", 1, 100, 1, 2);
+
+        assertThat(check()).containsExactly(Rule.GROUP_SKIPS_NO_RECORD);
+    }
+
+    @Test
+    void findsAMemberThatStartsBeforeAnAcknowledgedCommit() {
+        acknowledgedAndStored(4);
+        member("g", 1, 100, 0, 3);
+        commit("g", 2, true, 110);
+        commit("g", 3, true, 120);
+        member("g", 2, 130, 2, 4);
+
+        assertThat(check()).containsExactly(Rule.GROUP_RESUMES_AT_COMMIT);
+    }
+
+    @Test
+    void ignoresCommitsOfOtherGroupsAndCommitsAfterTheAssignment() {
+        acknowledgedAndStored(4);
+        commit("other", 4, true, 90);
+        member("g", 1, 100, 0, 4);
+        commit("g", 4, true, 110);
+
+        assertThat(check()).isEmpty();
+    }
+
+    @Test
+    void acceptsAStartAtATimedOutCommitThatArrivedLate() {
+        acknowledgedAndStored(4);
+        member("g", 1, 100, 0, 3);
+        commit("g", 2, false, 110);
+        commit("g", 3, true, 120);
+        member("g", 2, 130, 2, 4);
+
+        assertThat(check()).isEmpty();
+    }
+
+    @Test
+    void findsAGroupThatNeverReceivesTheLastRecord() {
+        acknowledgedAndStored(4);
+        member("g", 1, 100, 0, 3);
+
+        assertThat(check()).containsExactly(Rule.GROUP_REACHES_THE_END);
+    }
+
+    private void acknowledgedAndStored(int records) {
+        for (var i = 0; i < records; i++) {
+            acknowledged(1, i, i, 10, 20);
+            stored(i, 1, i);
+        }
+    }
+
+    /// Adds an assignment that reads the offsets `from` (inclusive) to `to` (exclusive).
+    private void member(String group, int reader, long assignedNs, long from, long to) {
+        assignments.add(new Assignment(group, reader, PARTITION, assignedNs));
+        for (var offset = from; offset < to; offset++) {
+            read(reader, offset, 1, offset);
+        }
+    }
+
+    private void commit(String group, long offset, boolean isAcknowledged, long atNs) {
+        commits.add(new Commit(group, PARTITION, offset, isAcknowledged, atNs));
+    }
+
+    private History history() {
+        return new History(sent, read, Map.of(PARTITION, stored), assignments, commits);
+    }
+
     private List<Rule> check() {
-        return HistoryChecker.check(new History(sent, read, Map.of(PARTITION, stored))).stream()
+        return HistoryChecker.check(history()).stream()
                 .map(HistoryChecker.Violation::rule)
                 .toList();
     }

@@ -5,12 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.WeirClient;
 
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.LongDeserializer;
-import org.apache.kafka.common.serialization.LongSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -19,15 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.LongStream;
 
 /// Kafka's own producer and consumer, while the leader's process is killed and comes back.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -51,16 +36,19 @@ class KafkaFailoverIT {
     }
 
     @Test
-    void aKilledLeaderCostsKafkasClientsNoRecord() throws Exception {
+    void aKilledLeaderCostsKafkasClientsNoRecord() {
         var topic = "kafka-failover";
         cluster.createTopic(client, topic, 1);
-        try (var load = new KafkaLoad(topic)) {
+        var pace = new Load.Pace(1, Duration.ofMillis(1), Await.USUAL);
+        try (var load = new Load(topic, 1, cluster.connection(), pace)) {
+            load.addProducer(KafkaLoadClient.of(cluster.bootstrap()));
+            load.addReader(KafkaLoadClient.of(cluster.bootstrap()));
             load.awaitMore(500);
             int leader = cluster.leader(client, topic, 0);
-            load.longestPauseMs.set(0);
+            load.takeLongestGapMs();
             cluster.node(leader).kill();
             load.awaitMore(500);
-            long killedMs = load.longestPauseMs.getAndSet(0);
+            long killedMs = load.takeLongestGapMs();
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
@@ -68,105 +56,12 @@ class KafkaFailoverIT {
 
             cluster.node(cluster.leader(client, topic, 0)).terminate();
             load.awaitMore(500);
-            long stoppedMs = load.longestPauseMs.get();
+            long stoppedMs = load.takeLongestGapMs();
             cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNode::start);
 
-            var read = load.finish();
-            assertThat(read).isEqualTo(LongStream.range(0, read.size()).boxed().toList());
+            load.finish();
             assertThat(killedMs).isLessThan(PAUSE_LIMIT_MS);
             assertThat(stoppedMs).isLessThan(PAUSE_LIMIT_MS);
         }
-    }
-
-    /// A producer that sends numbers in order, with the defaults of its makers, and a consumer.
-    private final class KafkaLoad implements AutoCloseable {
-
-        private final String topic;
-        private final AtomicLong acknowledged = new AtomicLong();
-        private final AtomicLong longestPauseMs = new AtomicLong();
-        private final List<Throwable> failures = Collections.synchronizedList(new ArrayList<>());
-        private final List<Long> read = Collections.synchronizedList(new ArrayList<>());
-        private final CompletableFuture<Long> sent;
-        private final CompletableFuture<Void> consumed;
-        private volatile boolean isEnding;
-        private volatile long wantedCount = Long.MAX_VALUE;
-        private long lastNs = System.nanoTime();
-
-        KafkaLoad(String topic) {
-            this.topic = topic;
-            this.sent = CompletableFuture.supplyAsync(this::produce, KafkaFailoverIT::thread);
-            this.consumed = CompletableFuture.runAsync(this::consume, KafkaFailoverIT::thread);
-        }
-
-        private Map<String, Object> config() {
-            return Map.of("bootstrap.servers", cluster.bootstrap(), "auto.offset.reset", "none");
-        }
-
-        private long produce() {
-            long next = 0;
-            var config = new java.util.HashMap<>(config());
-            config.remove("auto.offset.reset");
-            try (var producer =
-                    new KafkaProducer<>(config, new LongSerializer(), new LongSerializer())) {
-                while (!isEnding) {
-                    producer.send(
-                            new ProducerRecord<>(topic, 0, null, next++),
-                            (_, failure) -> acknowledge(failure));
-                    LockSupport.parkNanos(1_000_000);
-                }
-            }
-            return next;
-        }
-
-        private void acknowledge(Exception failure) {
-            long now = System.nanoTime();
-            longestPauseMs.accumulateAndGet(TimeUnit.NANOSECONDS.toMillis(now - lastNs), Math::max);
-            lastNs = now;
-            if (failure == null) {
-                acknowledged.incrementAndGet();
-            } else {
-                failures.add(failure);
-            }
-        }
-
-        private void consume() {
-            try (var consumer =
-                    new KafkaConsumer<>(config(), new LongDeserializer(), new LongDeserializer())) {
-                var partition = new TopicPartition(topic, 0);
-                consumer.assign(List.of(partition));
-                consumer.seek(partition, 0);
-                while (read.size() < wantedCount) {
-                    for (var record : consumer.poll(Duration.ofMillis(100))) {
-                        read.add(record.value());
-                    }
-                }
-            }
-        }
-
-        void awaitMore(int count) {
-            long wanted = acknowledged.get() + count;
-            Await.until("more is acknowledged", () -> acknowledged.get() >= wanted);
-        }
-
-        /// Ends both.
-        ///
-        /// @return all that was read
-        List<Long> finish() throws Exception {
-            isEnding = true;
-            wantedCount = sent.get(60, TimeUnit.SECONDS);
-            consumed.get(60, TimeUnit.SECONDS);
-            assertThat(failures).isEmpty();
-            return List.copyOf(read);
-        }
-
-        @Override
-        public void close() {
-            isEnding = true;
-            wantedCount = 0;
-        }
-    }
-
-    private static void thread(Runnable work) {
-        Thread.ofPlatform().daemon().start(work);
     }
 }

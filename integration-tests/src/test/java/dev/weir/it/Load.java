@@ -3,280 +3,289 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.client.ClientException;
+import dev.weir.client.ClusterDescription;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
-import dev.weir.client.Producer;
-import dev.weir.client.ProducerConfig;
-import dev.weir.client.ProducerRecord;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import dev.weir.it.History.Outcome;
-import dev.weir.it.History.Read;
 import dev.weir.it.History.RecordId;
-import dev.weir.it.History.Sent;
 import dev.weir.it.History.Stored;
+import dev.weir.it.HistoryChecker.Violation;
+import dev.weir.record.Compression;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 
-/// Clients that write and read all partitions of a topic while a test does harm to the cluster;
-/// each has one producer and one reader, on connections of its own. One that dials leaders has a
-/// reader in every rack too.
+/// Clients that write and read all partitions of a topic while a test injects faults. [#finish]
+/// checks their [History], and that the [HealthMonitor] saw no green health during an outage.
 ///
-/// **Threading:** one thread owns it.
+/// Not thread-safe. Each producer, reader and group member runs on a thread of its own.
 final class Load implements AutoCloseable {
 
-    private static final AtomicInteger LAST_ID = new AtomicInteger();
-    private static final Duration FLUSH = Duration.ofSeconds(60);
-    private static final Duration POLL = Duration.ofMillis(50);
-    private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(4);
-    private static final int VALUE_BYTES = 200;
-
-    /// Of the nodes of a [Cluster].
+    /// The racks of the nodes of a [Cluster].
     private static final List<String> RACKS = List.of("rack-1", "rack-2", "rack-3");
 
-    /// A record on its way and what became of it.
-    private static final class Pending {
-        final TopicPartition partition;
-        final RecordId id;
-        final int crc;
-        final long atNs;
-        volatile Outcome outcome = new Outcome.Unknown();
+    /// How many problems of one kind a failure message shows.
+    private static final int SHOWN_MAX = 20;
 
-        Pending(TopicPartition partition, RecordId id, int crc, long atNs) {
-            this.partition = partition;
-            this.id = id;
-            this.crc = crc;
-            this.atNs = atNs;
+    /// How fast each producer sends, and how long the load waits for the cluster.
+    ///
+    /// @param burst how many records are sent to one partition after each `interval`
+    /// @param timeout the limit of every wait; the delivery timeout is twice as long
+    record Pace(int burst, Duration interval, Duration timeout) {
+        static final Pace DEFAULT = new Pace(1, Duration.ofMillis(4), Await.USUAL);
+    }
+
+    /// What a load has observed.
+    ///
+    /// @param errors failures that clients reported to the application
+    record Result(
+            History history,
+            List<Violation> violations,
+            List<String> errors,
+            HealthMonitor.Counts healthSamples,
+            List<String> healthViolations) {
+
+        void assertNoViolations() {
+            assertThat(first(violations)).as("%d violations", violations.size()).isEmpty();
+            assertThat(healthViolations).as("green health during an outage").isEmpty();
+            assertThat(first(errors)).as("%d errors that clients saw", errors.size()).isEmpty();
         }
     }
 
     private final String topic;
     private final int partitions;
-    private final List<WeirClient> clients = new ArrayList<>();
-    private final List<Thread> senders = new ArrayList<>();
+    private final Pace pace;
+    private final WeirClient ownClient;
+    private final LoadRecorder recorder;
+    private final HealthMonitor monitor;
+    private final Set<LoadClient> clients = new HashSet<>();
+    private final Set<String> groups = new HashSet<>();
+    private final List<Thread> producers = new ArrayList<>();
     private final List<Thread> readers = new ArrayList<>();
-    private final Queue<Pending> sent = new ConcurrentLinkedQueue<>();
-    private final Queue<Read> read = new ConcurrentLinkedQueue<>();
-    private final Queue<String> errors = new ConcurrentLinkedQueue<>();
-    private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicLong lastAckNs = new AtomicLong();
-    private final AtomicLong longestGapNs = new AtomicLong();
-    private final Map<TopicPartition, AtomicLong> lastAckNsOf = new ConcurrentHashMap<>();
-    private final AtomicLong longestGapOfOneNs = new AtomicLong();
+    private final List<Thread> members = new ArrayList<>();
     private volatile boolean isSending = true;
+    private volatile boolean isConsuming = true;
     private volatile @Nullable Map<TopicPartition, Long> ends;
+    private boolean isStopped;
 
-    private Load(String topic, int partitions) {
+    /// Creates a load without clients and starts to monitor all registered nodes.
+    ///
+    /// @param connection is used to find the nodes and to read everything back
+    Load(String topic, int partitions, ConnectionConfig connection, Pace pace) {
         this.topic = topic;
         this.partitions = partitions;
+        this.pace = pace;
+        this.ownClient = WeirClient.connect(connection);
+        this.recorder = new LoadRecorder(topic);
+        var addresses = new HashSet<String>();
+        Await.until(
+                "the addresses of the nodes",
+                pace.timeout,
+                () ->
+                        addresses.addAll(
+                                ownClient.admin().describeCluster().brokers().stream()
+                                        .map(ClusterDescription.Broker::address)
+                                        .toList()));
+        this.monitor = new HealthMonitor(addresses, recorder);
     }
 
-    /// Starts one client a connection. Comes back when records flow.
+    /// Starts one of Weir's clients for each connection, with a producer and a reader. One that
+    /// connects to leaders also has a reader in every rack. Returns when records are acknowledged.
     static Load start(String topic, int partitions, ConnectionConfig... connections) {
-        var load = new Load(topic, partitions);
+        var load = new Load(topic, partitions, connections[0], Pace.DEFAULT);
         for (var connection : connections) {
-            load.addClient(connection);
+            var client = WeirLoadClient.connect(connection, Compression.NONE);
+            load.addProducer(client);
+            load.addReader(client);
+            if (connection.routing() == LeaderRouting.DIRECT) {
+                RACKS.forEach(rack -> load.addReader(client.inRack(rack)));
+            }
         }
-        load.senders.forEach(Thread::start);
-        load.readers.forEach(Thread::start);
         load.awaitMore(50);
         return load;
     }
 
-    private void addClient(ConnectionConfig connection) {
-        var client = WeirClient.connect(connection);
+    /// Starts a producer. The load closes the client, here and in the other `add` methods.
+    void addProducer(LoadClient client) {
+        producers.add(startThread("producer", client, () -> produce(client)));
+    }
+
+    /// Starts a consumer without a group.
+    void addReader(LoadClient client) {
+        readers.add(startThread("reader", client, () -> read(client)));
+    }
+
+    /// Starts a group member that leaves after each `lifetime` and joins as a new member.
+    void addMember(LoadClient client, String group, Duration lifetime) {
+        groups.add(group);
+        members.add(startThread(group, client, () -> consume(client, group, lifetime)));
+    }
+
+    private Thread startThread(String role, LoadClient client, Runnable work) {
         clients.add(client);
-        var id = LAST_ID.incrementAndGet();
-        senders.add(Thread.ofPlatform().name("load-send-" + id).unstarted(() -> send(client, id)));
-        addReader(client, "");
-        if (connection.routing() == LeaderRouting.DIRECT) {
-            RACKS.forEach(rack -> addReader(client, rack));
-        }
+        var name = "load-" + role + "-" + recorder.newClientId();
+        return Thread.ofPlatform()
+                .daemon()
+                .name(name)
+                .uncaughtExceptionHandler((_, e) -> recorder.error(name + ": " + withCause(e)))
+                .start(work);
     }
 
-    private void addReader(WeirClient client, String rack) {
-        var id = LAST_ID.incrementAndGet();
-        readers.add(
-                Thread.ofPlatform()
-                        .name("load-read-" + id)
-                        .unstarted(() -> read(client, id, rack)));
+    private static String withCause(Throwable e) {
+        return e.getCause() == null ? e.toString() : e + ", caused by " + e.getCause();
     }
 
-    private void send(WeirClient client, int id) {
-        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
-            var numbers = new long[partitions];
-            for (var turn = 0; isSending; turn++) {
-                var partition = turn % partitions;
-                sendOne(
-                        producer,
-                        new TopicPartition(topic, partition),
-                        new RecordId(id, numbers[partition]++));
-                LockSupport.parkNanos(INTERVAL_NS);
-            }
-            if (!producer.flush(FLUSH)) {
-                errors.add("producer " + id + " did not get all its acknowledgements");
-            }
-        } catch (RuntimeException e) {
-            errors.add("producer " + id + ": " + e);
-        }
-    }
-
-    private void sendOne(Producer producer, TopicPartition partition, RecordId id) {
-        var value = Payload.of(id, VALUE_BYTES);
-        var pending = new Pending(partition, id, Payload.crcOf(value), System.nanoTime());
-        sent.add(pending);
-        var record = ProducerRecord.of(topic, null, value).toPartition(partition.partition());
-        producer.send(
-                record,
-                (receipt, failure) -> {
-                    if (receipt != null) {
-                        var nowNs = System.nanoTime();
-                        pending.outcome = new Outcome.Acknowledged(receipt.offset(), nowNs);
-                        tick(partition, nowNs);
-                    } else if (failure != null) {
-                        pending.outcome = outcomeOf(failure);
-                        errors.add("record " + id + " failed: " + failure);
-                    }
-                });
-    }
-
-    private void tick(TopicPartition partition, long nowNs) {
-        acknowledged.incrementAndGet();
-        longer(longestGapNs, lastAckNs, nowNs);
-        var ofPartition = lastAckNsOf.computeIfAbsent(partition, _ -> new AtomicLong());
-        longer(longestGapOfOneNs, ofPartition, nowNs);
-    }
-
-    private static void longer(AtomicLong longestNs, AtomicLong lastNs, long nowNs) {
-        var beforeNs = lastNs.getAndSet(nowNs);
-        if (beforeNs != 0) {
-            longestNs.accumulateAndGet(nowNs - beforeNs, Math::max);
-        }
-    }
-
-    private static Outcome outcomeOf(ClientException failure) {
-        return switch (failure) {
-            case ClientException.Refused refused -> new Outcome.Refused(refused.reason());
-            case ClientException.DeliveryTimeout late ->
-                    late.isOutcomeUnknown()
-                            ? new Outcome.Unknown()
-                            : new Outcome.Refused(late.reason());
-            default -> new Outcome.Unknown();
-        };
-    }
-
-    /// Reads until the ends are known and reached.
-    private void read(WeirClient client, int id, String rack) {
-        try (var reader = client.reader(ReaderConfig.DEFAULT.withRack(rack))) {
-            var next = new HashMap<TopicPartition, Long>();
-            for (var i = 0; i < partitions; i++) {
-                var partition = new TopicPartition(topic, i);
-                next.put(partition, 0L);
-                reader.assign(partition, StartPosition.EARLIEST);
-            }
-            var deadlineNs = Long.MAX_VALUE;
-            while (System.nanoTime() < deadlineNs) {
-                var known = ends;
-                if (known != null) {
-                    if (known.entrySet().stream()
-                            .allMatch(end -> next.get(end.getKey()) >= end.getValue())) {
-                        return;
-                    }
-                    if (deadlineNs == Long.MAX_VALUE) {
-                        deadlineNs = System.nanoTime() + Await.USUAL.toNanos();
-                    }
+    private void produce(LoadClient client) {
+        var id = recorder.newClientId();
+        var numbers = new long[partitions];
+        try (var writer = client.writer(pace.timeout.multipliedBy(2))) {
+            for (var partition = 0; isSending; partition = (partition + 1) % partitions) {
+                for (var i = 0; i < pace.burst; i++) {
+                    writer.send(recorder.send(partition, new RecordId(id, numbers[partition]++)));
                 }
-                for (var fetched : reader.poll(POLL)) {
-                    var value = fetched.record().value();
-                    read.add(
-                            new Read(
-                                    id,
-                                    fetched.partition(),
-                                    fetched.offset(),
-                                    Payload.idOf(value),
-                                    Payload.crcOf(value)));
-                    next.put(fetched.partition(), fetched.offset() + 1);
-                }
+                LockSupport.parkNanos(pace.interval.toNanos());
             }
-            errors.add("reader " + id + " did not come to the end: " + next + " of " + ends);
-        } catch (RuntimeException e) {
-            errors.add("reader " + id + ": " + e);
         }
     }
 
-    /// Waits until so many records more are acknowledged.
+    /// Reads until the end offsets are known and reached.
+    private void read(LoadClient client) {
+        var id = recorder.newClientId();
+        var next = new long[partitions];
+        try (var reader = client.reader(topic, partitions)) {
+            while (isConsuming && !hasReachedEnds(next)) {
+                reader.poll(
+                        (partition, offset, value) -> {
+                            recorder.read(id, partition, offset, value);
+                            next[partition] = offset + 1;
+                        });
+            }
+        }
+    }
+
+    private boolean hasReachedEnds(long[] next) {
+        var known = ends;
+        return known != null
+                && known.entrySet().stream()
+                        .allMatch(end -> next[end.getKey().partition()] >= end.getValue());
+    }
+
+    private void consume(LoadClient client, String group, Duration lifetime) {
+        while (isConsuming) {
+            var leaveNs = System.nanoTime() + lifetime.toNanos();
+            new LoadMember(recorder, group)
+                    .run(client, () -> !isConsuming || System.nanoTime() - leaveNs > 0);
+        }
+    }
+
+    /// Waits until this many more records are acknowledged.
     void awaitMore(int records) {
-        var wanted = acknowledged.get() + records;
+        var wanted = acknowledged() + records;
         Await.until(
-                records + " more acknowledgements; " + errors, () -> acknowledged.get() >= wanted);
+                records + " more acknowledgements; " + first(recorder.errors()),
+                pace.timeout,
+                () -> acknowledged() >= wanted);
     }
 
-    /// How many are.
+    /// Whether every partition has acknowledged a record after `timeNs` of [System#nanoTime].
+    boolean hasEveryPartitionAcknowledgedSince(long timeNs) {
+        return IntStream.range(0, partitions)
+                .allMatch(partition -> recorder.hasAcknowledgedSince(partition, timeNs));
+    }
+
+    /// The number of acknowledged records.
     long acknowledged() {
-        return acknowledged.get();
+        return recorder.acknowledged();
     }
 
     /// Longest time between two acknowledgements since the last call.
     long takeLongestGapMs() {
-        return TimeUnit.NANOSECONDS.toMillis(longestGapNs.getAndSet(0));
+        return recorder.takeLongestGapMs();
     }
 
     /// Longest time between two acknowledgements of one partition, whichever that was, since the
     /// last call.
     long takeLongestGapOfOneMs() {
-        return TimeUnit.NANOSECONDS.toMillis(longestGapOfOneNs.getAndSet(0));
+        return recorder.takeLongestGapOfOneMs();
     }
 
-    /// Stops, waits for every answer, reads all back, and demands that the cluster kept its
-    /// promises and that no client saw an error.
+    /// The violations that the [HealthMonitor] has found so far.
+    List<String> healthViolations() {
+        return monitor.violations();
+    }
+
+    /// Stops the load, and asserts that the cluster kept its guarantees and that no client saw an
+    /// error.
     void finish() {
+        var result = stop();
+        result.assertNoViolations();
+        assertThat(acknowledged()).as("acknowledged records").isGreaterThan(50);
+        assertThat(result.history.read()).hasSizeGreaterThan(50);
+    }
+
+    /// Stops the producers, waits until all consumers have reached the end, reads the topic back
+    /// and checks the history.
+    Result stop() {
         isSending = false;
-        join(senders);
+        join(producers, pace.timeout.multipliedBy(2));
         var stored = new HashMap<TopicPartition, List<Stored>>();
-        Map<TopicPartition, Long> reached;
-        try (var reader = clients.getFirst().reader(ReaderConfig.DEFAULT)) {
-            reached = endOffsets(reader);
+        try (var reader = ownClient.reader(ReaderConfig.DEFAULT)) {
+            var reached = endOffsets(reader);
             ends = reached;
-            join(readers);
-            for (var i = 0; i < partitions; i++) {
-                var partition = new TopicPartition(topic, i);
-                stored.put(partition, readAll(reader, partition, reached.get(partition)));
-            }
+            join(readers, pace.timeout);
+            groups.forEach(group -> awaitCommitted(group, reached));
+            isConsuming = false;
+            join(members, pace.timeout);
+            Await.until(
+                    "a response to a request for health",
+                    pace.timeout,
+                    () -> monitor.counts().green() + monitor.counts().notGreen() > 0);
+            monitor.close();
+            // A probe of the monitor may have moved an end.
+            endOffsets(reader).forEach((each, end) -> stored.put(each, readAll(reader, each, end)));
         }
-        assertThat(List.copyOf(errors)).as("errors that clients saw").isEmpty();
-        var history =
-                new History(
-                        sent.stream()
-                                .map(p -> new Sent(p.partition, p.id, p.crc, p.atNs, p.outcome))
-                                .toList(),
-                        List.copyOf(read),
-                        stored);
-        assertThat(HistoryChecker.check(history)).isEmpty();
-        assertThat(acknowledged.get()).as("acknowledged records").isGreaterThan(50);
-        assertThat(history.read()).hasSizeGreaterThan(50);
+        var history = recorder.history(stored);
+        isStopped = true;
+        return new Result(
+                history,
+                HistoryChecker.check(history),
+                recorder.errors(),
+                monitor.counts(),
+                monitor.violations());
+    }
+
+    private void awaitCommitted(String group, Map<TopicPartition, Long> wanted) {
+        Await.until(
+                "group " + group + " commits " + wanted + "; " + first(recorder.errors()),
+                pace.timeout,
+                () ->
+                        ownClient.admin().describeGroup(group).partitions().stream()
+                                        .filter(
+                                                each ->
+                                                        each.committedOffset().orElse(0)
+                                                                >= wanted.get(each.partition()))
+                                        .count()
+                                == partitions);
     }
 
     private Map<TopicPartition, Long> endOffsets(Reader reader) {
         var known = new HashMap<TopicPartition, Long>();
         Await.until(
                 "the partitions' ends",
+                pace.timeout,
                 () -> {
                     for (var i = 0; i < partitions; i++) {
                         var partition = new TopicPartition(topic, i);
@@ -287,11 +296,11 @@ final class Load implements AutoCloseable {
         return Map.copyOf(known);
     }
 
-    private static List<Stored> readAll(Reader reader, TopicPartition partition, long end) {
+    private List<Stored> readAll(Reader reader, TopicPartition partition, long end) {
         var stored = new ArrayList<Stored>();
         reader.assign(partition, StartPosition.EARLIEST);
         while (stored.isEmpty() ? end > 0 : stored.getLast().offset() < end - 1) {
-            var records = reader.poll(Await.USUAL);
+            var records = reader.poll(pace.timeout);
             assertThat(records).as("records of %s up to %d", partition, end).isNotEmpty();
             for (var fetched : records) {
                 var value = fetched.record().value();
@@ -302,10 +311,13 @@ final class Load implements AutoCloseable {
         return stored;
     }
 
-    private static void join(List<Thread> threads) {
+    private void join(List<Thread> threads, Duration timeout) {
+        var deadlineNs = System.nanoTime() + timeout.toNanos();
         try {
             for (var thread : threads) {
-                thread.join();
+                if (!thread.join(Duration.ofNanos(deadlineNs - System.nanoTime()))) {
+                    recorder.error(thread.getName() + " did not finish within " + timeout);
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -313,10 +325,20 @@ final class Load implements AutoCloseable {
         }
     }
 
+    private static <T> List<T> first(List<T> problems) {
+        return problems.subList(0, Math.min(SHOWN_MAX, problems.size()));
+    }
+
+    /// Also asserts the health rule if [#stop] has not returned a result, so no test can skip it.
     @Override
     public void close() {
         isSending = false;
-        ends = Map.of();
-        clients.forEach(WeirClient::close);
+        isConsuming = false;
+        monitor.close();
+        clients.forEach(LoadClient::close);
+        ownClient.close();
+        if (!isStopped) {
+            assertThat(monitor.violations()).as("green health during an outage").isEmpty();
+        }
     }
 }

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Hosts that are network namespaces on one switch, which is a namespace too; the test itself is on
 /// the switch with an address of its own. Needs root and `ip`.
@@ -12,68 +18,114 @@ import java.util.Set;
 /// Packets are dropped without a trace: for the sender a neighbour gets a hardware address that
 /// nobody has. It goes one way, so a connection may stand in one direction only, and it needs no
 /// packet filter.
+///
+/// Each network locks a numbered slot that determines its names and its subnet, so several can
+/// exist on a machine at the same time.
 final class Network implements Cluster.Place, AutoCloseable {
 
     /// The test.
     static final int CLIENT = 254;
 
-    private static final String SWITCH = "weir-switch";
-    private static final String CLIENT_LINK = "weir-client";
+    private static final int SLOTS = 32;
     private static final String NOBODY = "02:00:00:00:00:";
+
+    /// The slots of this process. Opening a lock file twice would release its lock.
+    private static final Set<Integer> OWN_SLOTS = ConcurrentHashMap.newKeySet();
 
     private record Edge(int from, int to) {}
 
-    private final int hosts;
+    private final int slot;
+    private final FileChannel lockFile;
+    private final String switchName;
+    private final String clientLink;
     private final Set<Edge> dropped = new HashSet<>();
 
-    private Network(int hosts) {
-        this.hosts = hosts;
+    private Network(int slot, FileChannel lockFile) {
+        this.slot = slot;
+        this.lockFile = lockFile;
+        this.switchName = namePrefix() + "switch";
+        this.clientLink = namePrefix() + "c";
     }
 
-    /// Makes the switch and the hosts 1 to `hosts`. What is left of an earlier run is removed.
+    /// Makes the switch and the hosts 1 to `hosts`. What an earlier run left in the slot is
+    /// removed.
     static Network create(int hosts) {
         if (!System.getProperty("user.name").equals("root")) {
             throw new AssertionError("network namespaces need root");
         }
-        var network = new Network(hosts);
-        network.removeLeftovers();
-        Shell.run("ip", "netns", "add", SWITCH);
-        Shell.run("ip", "-n", SWITCH, "link", "add", "br0", "type", "bridge");
-        Shell.run("ip", "-n", SWITCH, "link", "set", "br0", "up");
+        var network = lockSlot();
+        network.remove();
+        network.build(hosts);
+        return network;
+    }
+
+    private static Network lockSlot() {
+        for (var slot = 0; slot < SLOTS; slot++) {
+            if (!OWN_SLOTS.add(slot)) {
+                continue;
+            }
+            try {
+                var path = Path.of("/run/weir-test-network-" + slot + ".lock");
+                var file =
+                        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                if (file.tryLock() != null) {
+                    return new Network(slot, file);
+                }
+                file.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            OWN_SLOTS.remove(slot);
+        }
+        throw new AssertionError("all " + SLOTS + " test networks are in use");
+    }
+
+    private void build(int hosts) {
+        Shell.run("ip", "netns", "add", switchName);
+        Shell.run("ip", "-n", switchName, "link", "add", "br0", "type", "bridge");
+        Shell.run("ip", "-n", switchName, "link", "set", "br0", "up");
         for (var host = 1; host <= hosts; host++) {
             var name = namespace(host);
             Shell.run("ip", "netns", "add", name);
-            network.plug(host, "eth0", name);
+            plug(host, "eth0", name);
             Shell.run("ip", "-n", name, "link", "set", "lo", "up");
             Shell.run("ip", "-n", name, "addr", "add", address(host) + "/24", "dev", "eth0");
             Shell.run("ip", "-n", name, "link", "set", "eth0", "up");
         }
-        network.plug(CLIENT, CLIENT_LINK, "1");
-        Shell.run("ip", "addr", "add", address(CLIENT) + "/24", "dev", CLIENT_LINK);
-        Shell.run("ip", "link", "set", CLIENT_LINK, "up");
-        return network;
+        plug(CLIENT, clientLink, "1");
+        Shell.run("ip", "addr", "add", address(CLIENT) + "/24", "dev", clientLink);
+        Shell.run("ip", "link", "set", clientLink, "up");
     }
 
     /// A cable from the switch into a namespace, which a name or a process's number tells.
     private void plug(int host, String device, String namespace) {
         var port = "port" + host;
         Shell.run(
-                "ip", "-n", SWITCH, "link", "add", port, "type", "veth", "peer", "name", device,
-                "netns", namespace);
-        Shell.run("ip", "-n", SWITCH, "link", "set", port, "master", "br0");
-        Shell.run("ip", "-n", SWITCH, "link", "set", port, "up");
+                "ip",
+                "-n",
+                switchName,
+                "link",
+                "add",
+                port,
+                "type",
+                "veth",
+                "peer",
+                "name",
+                device,
+                "netns",
+                namespace);
+        Shell.run("ip", "-n", switchName, "link", "set", port, "master", "br0");
+        Shell.run("ip", "-n", switchName, "link", "set", port, "up");
     }
 
-    private void removeLeftovers() {
-        for (var name : Shell.run("ip", "netns", "list").lines().toList()) {
-            if (name.startsWith("weir-")) {
+    private void remove() {
+        // Deleting a namespace leaves its links in place while a process or socket still uses it.
+        Shell.output("ip", "link", "del", clientLink);
+        for (var name : Shell.output("ip", "netns", "list").lines().toList()) {
+            if (name.startsWith(namePrefix())) {
                 Shell.run("ip", "netns", "del", name.split(" ", 2)[0]);
             }
         }
-        // The cables of a namespace go with it, but a little later.
-        Await.until(
-                "the end of " + CLIENT_LINK,
-                () -> !Shell.run("ip", "-o", "link").contains(CLIENT_LINK));
     }
 
     @Override
@@ -119,31 +171,38 @@ final class Network implements Cluster.Place, AutoCloseable {
         dropped.clear();
     }
 
-    private static void neighbour(int host, String action, String... rest) {
+    private void neighbour(int host, String action, String... rest) {
         var command = new ArrayList<>(List.of("ip"));
         if (host != CLIENT) {
             command.addAll(List.of("-n", namespace(host)));
         }
         command.addAll(List.of("neigh", action));
         command.addAll(List.of(rest));
-        command.addAll(List.of("dev", host == CLIENT ? CLIENT_LINK : "eth0"));
+        command.addAll(List.of("dev", host == CLIENT ? clientLink : "eth0"));
         Shell.run(command.toArray(String[]::new));
     }
 
-    private static String namespace(int host) {
-        return "weir-host-" + host;
+    private String namePrefix() {
+        return "weirnet" + slot + "-";
     }
 
-    /// Of a network that is reserved for documentation, so that it is nobody's.
-    private static String address(int host) {
-        return "198.51.100." + host;
+    private String namespace(int host) {
+        return namePrefix() + host;
+    }
+
+    /// An address in 198.18.0.0/15, which RFC 2544 reserves for tests.
+    private String address(int host) {
+        return "198.19." + (200 + slot) + "." + host;
     }
 
     @Override
     public void close() {
-        for (var host = 1; host <= hosts; host++) {
-            Shell.run("ip", "netns", "del", namespace(host));
+        try (lockFile) {
+            remove();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            OWN_SLOTS.remove(slot);
         }
-        Shell.run("ip", "netns", "del", SWITCH);
     }
 }
