@@ -29,7 +29,9 @@ import java.util.concurrent.TimeoutException;
 /// **Threading:** one thread.
 final class ClusterNode {
 
-    private static final int START_SECONDS = 60;
+    /// Three nodes can need more than a minute to start on an overloaded machine.
+    private static final int START_SECONDS = 240;
+
     private static final int END_SECONDS = 40;
 
     private final int id;
