@@ -18,6 +18,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -61,6 +62,8 @@ public final class GrpcServer implements AutoCloseable {
     static {
         NOISY.forEach(logger -> logger.setLevel(Level.SEVERE));
     }
+
+    private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
 
     private final Server server;
     private final HealthStatusManager health;
@@ -207,6 +210,12 @@ public final class GrpcServer implements AutoCloseable {
         health.enterTerminalState();
         server.shutdown();
         if (!terminated(graceMs)) {
+            if (graceMs > 0) {
+                LOG.info(
+                        "Waited {} ms (shutdown.drain.ms) for client calls to finish; cancelling"
+                                + " the remaining ones",
+                        graceMs);
+            }
             server.shutdownNow();
             terminated(1_000);
         }

@@ -19,7 +19,6 @@ import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.clock.ClockWatch;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
-import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionServices;
 import dev.weir.replica.shell.PartitionThreads;
 import dev.weir.replica.storage.DirectoryStart.LastStop;
@@ -31,18 +30,14 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -71,7 +66,6 @@ public final class DataDirectory implements AutoCloseable {
     private static final long KNOWN_TIME_MS = TimeUnit.MINUTES.toMillis(10);
 
     private static final long STRAYS_MS = TimeUnit.MINUTES.toMillis(10);
-    private static final long DRAIN_MS = 10_000;
 
     /// What an empty directory may hold: what file systems put into their root, and what a format
     /// leaves that did not end.
@@ -449,26 +443,17 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Flushes and closes every partition, writes the checkpoints and the clean marker. Unanswered
-    /// produces are answered first, as far as they can be within 10 s.
+    /// produces are answered first, see [PartitionShutdown].
     @Override
     public void close() {
         ticks.stop();
         checkpoints.stop();
         scrubber.close();
         threads.stopTimers();
-        var clean = await(partitions.endResting());
+        var clean =
+                PartitionShutdown.await("partitions to finish opening", partitions.endResting());
         var open = partitions.locals();
-        clean &= await(open.stream().map(LocalPartition::drain).toList());
-        clean &= await(open.stream().map(LocalPartition::close).toList());
-        clean &=
-                await(
-                        open.stream()
-                                .map(LocalPartition::log)
-                                .map(
-                                        log ->
-                                                CompletableFuture.runAsync(
-                                                        log::close, threads.recovery()))
-                                .toList());
+        clean &= PartitionShutdown.close(open, threads.recovery());
         clean &= !partitions.hasOffline();
         clean &= open.stream().allMatch(partition -> partition.log().failure().isEmpty());
         finish(clean && confirmed.get());
@@ -489,21 +474,6 @@ public final class DataDirectory implements AutoCloseable {
             LOG.error("The data directory could not be closed in order", e);
         } finally {
             directory.close();
-        }
-    }
-
-    /// @return whether all of it was done in time and without failure
-    private static boolean await(List<CompletableFuture<Void>> tasks) {
-        try {
-            CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new))
-                    .get(DRAIN_MS, TimeUnit.MILLISECONDS);
-            return true;
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.error("A partition could not be closed in order", e);
-            return false;
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
         }
     }
 }

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -46,9 +48,19 @@ record StorageThreads(
 
     private static final Logger LOG = LoggerFactory.getLogger(StorageThreads.class);
 
+    /// The rest of the node outlives its data directories and may still post to a closed partition.
+    /// The turn runs on a thread of its own, so the sender sees no exception and a request is
+    /// answered with `Closed`.
+    private static final RejectedExecutionHandler RUN_LATE_TURN =
+            (turn, _) -> Thread.ofVirtual().name("weir-late-turn").start(turn);
+
+    /// Disk work must not start once the directory is closed and unlocked. It can only arrive from
+    /// a partition that did not close in time, and then the stop does not count as clean.
+    private static final RejectedExecutionHandler DISCARD = new ThreadPoolExecutor.DiscardPolicy();
+
     static StorageThreads start(DataDirectoryConfig config) {
         return new StorageThreads(
-                Executors.newFixedThreadPool(config.workerThreads(), new NamedThreads("worker")),
+                fixed("worker", config.workerThreads(), RUN_LATE_TURN),
                 new ThreadPoolExecutor(
                         config.readerThreads(),
                         config.readerThreads(),
@@ -56,8 +68,7 @@ record StorageThreads(
                         TimeUnit.SECONDS,
                         new ArrayBlockingQueue<>(COLD_READS_MAX),
                         new NamedThreads("reader")),
-                Executors.newFixedThreadPool(
-                        config.flushThreads() + config.workerThreads(), new NamedThreads("flush")),
+                fixed("flush", config.flushThreads() + config.workerThreads(), DISCARD),
                 idling("recovery", config.recoveryThreads()),
                 Executors.newSingleThreadExecutor(new NamedThreads("space")),
                 idling("cleaner", 1),
@@ -65,15 +76,21 @@ record StorageThreads(
                 Executors.newSingleThreadScheduledExecutor(new NamedThreads("checkpoint")));
     }
 
+    /// The queue is unbounded, so `afterStop` only sees tasks that arrive after [#stop].
+    private static ThreadPoolExecutor fixed(
+            String name, int threads, RejectedExecutionHandler afterStop) {
+        return new ThreadPoolExecutor(
+                threads,
+                threads,
+                IDLE_S,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new NamedThreads(name),
+                afterStop);
+    }
+
     private static ExecutorService idling(String name, int threads) {
-        var pool =
-                new ThreadPoolExecutor(
-                        threads,
-                        threads,
-                        IDLE_S,
-                        TimeUnit.SECONDS,
-                        new java.util.concurrent.LinkedBlockingQueue<>(),
-                        new NamedThreads(name));
+        var pool = fixed(name, threads, DISCARD);
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

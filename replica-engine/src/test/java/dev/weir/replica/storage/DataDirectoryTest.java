@@ -23,10 +23,13 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
 import dev.weir.replica.core.Deletion;
+import dev.weir.replica.core.IsrOutcome;
+import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.Receipt;
 import dev.weir.replica.shell.Batches;
+import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.storage.DirectoryStart.LastStop;
 
 import org.junit.jupiter.api.Test;
@@ -36,6 +39,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -166,6 +170,47 @@ class DataDirectoryTest {
                 assertThat(read(partition(second, p), 0)).containsExactly("a" + p, "b" + p);
                 assertThat(accepted(partition(second, p), "c").baseOffset()).isEqualTo(2);
             }
+        }
+    }
+
+    @Test
+    void eventsAfterTheCloseAreAcceptedAndRequestsAreAnswered() {
+        LocalPartition partition;
+        try (var directory = formatted()) {
+            directory.registered(5);
+            directory.partitions().apply(5, assigned(1, 1, 0));
+            partition = (LocalPartition) partition(directory, 0);
+        }
+
+        partition.isrAnswered(1, new IsrOutcome.Unknown());
+        partition.linkBroken(2, Lane.IN_SYNC);
+
+        assertThat(produce(partition, "late")).isEqualTo(new ProduceOutcome.Closed(false));
+        assertThat(partition.report()).succeedsWithin(Duration.ofSeconds(60));
+    }
+
+    @Test
+    void stopIsCleanAlthoughAWriteWaitsForAStoppedFollower() {
+        var replicas =
+                List.of(
+                        new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true),
+                        new AssignedReplica(2, new UUID(8, 2), new UUID(7, 2), true));
+        var assignment =
+                new Assignment(1, 1, 1, replicas, List.of(1, 2), List.of(), false, Deletion.NONE);
+        var answer = new CompletableFuture<ProduceOutcome>();
+        try (var directory = formatted()) {
+            directory.registered(5);
+            var change =
+                    new ReplicaChange.Assigned(
+                            id(0), assignment, PartitionConfig.DEFAULT, LogConfig.DEFAULT);
+            directory.partitions().apply(5, List.of(change));
+            partition(directory, 0)
+                    .produce(Batches.command(Batches.of("a"), Acks.ALL), answer::complete);
+        }
+
+        assertThat(answer).isCompletedWithValue(new ProduceOutcome.Closed(true));
+        try (var reopened = open()) {
+            assertThat(reopened.start().lastStop()).isEqualTo(LastStop.CLEAN);
         }
     }
 

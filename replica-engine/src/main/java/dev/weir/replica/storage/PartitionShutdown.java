@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.replica.PartitionStatus;
+import dev.weir.replica.shell.LocalPartition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
+
+/// Closes the partitions of a data directory: drains pending produce requests, stops the replicas,
+/// then flushes and closes the logs.
+///
+/// Each step waits up to 10 s for the local disk. Other replicas get 1 s to acknowledge, because
+/// they may have stopped already. Requests that are still pending are then answered with an unknown
+/// outcome. That does not make the stop unclean, since their records are flushed like all others.
+final class PartitionShutdown {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionShutdown.class);
+
+    private static final long DISK_TIMEOUT_MS = 10_000;
+    private static final long REPLICA_TIMEOUT_MS = 1_000;
+    private static final int LISTED_MAX = 5;
+
+    private PartitionShutdown() {}
+
+    /// Closes the partitions and their logs. Blocks.
+    ///
+    /// @param disk runs work that waits for the disk
+    /// @return whether every log was closed in time and without failure
+    static boolean close(List<LocalPartition> partitions, Executor disk) {
+        drain(partitions);
+        var clean =
+                await(
+                        "partitions to finish their disk writes",
+                        partitions.stream().map(LocalPartition::close).toList());
+        var closing =
+                partitions.stream()
+                        .map(partition -> CompletableFuture.runAsync(partition.log()::close, disk))
+                        .toList();
+        return await("logs to be flushed and closed", closing) && clean;
+    }
+
+    private static void drain(List<LocalPartition> partitions) {
+        var drains = partitions.stream().map(LocalPartition::drain).toList();
+        for (long waitedMs = REPLICA_TIMEOUT_MS;
+                !isDoneWithin(drains, REPLICA_TIMEOUT_MS);
+                waitedMs += REPLICA_TIMEOUT_MS) {
+            var pending =
+                    IntStream.range(0, drains.size())
+                            .filter(i -> !drains.get(i).isDone())
+                            .mapToObj(i -> partitions.get(i).status())
+                            .toList();
+            if (pending.isEmpty()) {
+                return;
+            }
+            if (waitedMs >= DISK_TIMEOUT_MS
+                    || pending.stream().allMatch(PartitionShutdown::waitsOnlyForReplicas)) {
+                LOG.info(
+                        "Waited {} ms for pending writes to {} partitions, whose producers must"
+                                + " retry: {}",
+                        waitedMs,
+                        pending.size(),
+                        pending.stream().limit(LISTED_MAX).map(PartitionShutdown::cause).toList());
+                return;
+            }
+        }
+    }
+
+    private static boolean waitsOnlyForReplicas(PartitionStatus status) {
+        return status.durableEndOffset() >= status.logEndOffset()
+                && status.highWatermark() < status.logEndOffset();
+    }
+
+    private static String cause(PartitionStatus status) {
+        if (!waitsOnlyForReplicas(status)) {
+            return status.id() + " waits for the local disk";
+        }
+        var followers = status.replicas().stream().filter(id -> id != status.leaderId()).toList();
+        return status.id() + " waits for the replicas on nodes " + followers;
+    }
+
+    /// Waits up to 10 s for tasks that depend on the local disk, and logs an error otherwise.
+    ///
+    /// @param subject completes "waited for 3 ..."
+    /// @return whether all of them succeeded in time
+    static boolean await(String subject, List<CompletableFuture<Void>> tasks) {
+        if (!isDoneWithin(tasks, DISK_TIMEOUT_MS)) {
+            LOG.error(
+                    "Waited {} ms for {} {}. The stop is not clean, and the next start recovers the"
+                            + " logs. Check whether the disk hangs",
+                    DISK_TIMEOUT_MS,
+                    tasks.stream().filter(task -> !task.isDone()).count(),
+                    subject);
+            return false;
+        }
+        var failed = tasks.stream().filter(CompletableFuture::isCompletedExceptionally).findFirst();
+        failed.ifPresent(
+                task -> LOG.error("A partition could not be closed in order", task.exceptionNow()));
+        return failed.isEmpty();
+    }
+
+    private static boolean isDoneWithin(List<CompletableFuture<Void>> tasks, long timeoutMs) {
+        try {
+            CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new))
+                    .get(timeoutMs, TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException _) {
+            return true;
+        } catch (TimeoutException _) {
+            return false;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+}
