@@ -5,6 +5,8 @@ import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.client.core.LookupTimeout;
+import dev.weir.client.net.LastKnownAddresses;
+import dev.weir.client.net.NodeAddress;
 
 import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
@@ -74,6 +76,10 @@ final class Nodes implements AutoCloseable {
             Function<String, ManagedChannel> connect,
             Predicate<String> isOutOfReach) {
         this(config, connect, isOutOfReach, new HomeCluster(config.bootstrap()));
+        // The others are first needed in a failover, when the name service may be down too.
+        for (var address : bootstrap) {
+            LastKnownAddresses.system().prefetch(NodeAddress.parse(address).host());
+        }
     }
 
     private Nodes(

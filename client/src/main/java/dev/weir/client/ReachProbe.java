@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.client.net.LastKnownAddresses;
 import dev.weir.client.net.NodeAddress;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.time.Duration;
 
 /// Finds out whether packets to a node arrive, by a connection of its own.
 final class ReachProbe {
@@ -27,7 +28,9 @@ final class ReachProbe {
     static boolean isOutOfReach(String address) {
         var node = NodeAddress.parse(address);
         try {
-            for (var ip : InetAddress.getAllByName(node.host())) {
+            for (var ip :
+                    LastKnownAddresses.system()
+                            .resolve(node.host(), Duration.ofMillis(TIMEOUT_MS))) {
                 if (!isOutOfReach(new InetSocketAddress(ip, node.port()))) {
                     return false;
                 }

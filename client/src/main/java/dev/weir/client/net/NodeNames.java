@@ -13,7 +13,6 @@ import io.grpc.SynchronizationContext;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -30,8 +29,6 @@ final class NodeNames extends NameResolverProvider {
 
     /// Below that of gRPC's own, whose scheme must stay the default of programs around the client.
     private static final int PRIORITY = 1;
-
-    private static final Pattern LITERAL = Pattern.compile("[0-9.]+|.*:.*");
 
     private static final Pattern IN_URLS = Pattern.compile("[0-9A-Za-z.:-]+");
 
@@ -83,7 +80,7 @@ final class NodeNames extends NameResolverProvider {
             var offload = args.getOffloadExecutor();
             // What needs no question to anybody is answered at once.
             this.lookups =
-                    offload == null || LITERAL.matcher(address.host()).matches()
+                    offload == null || LastKnownAddresses.isLiteral(address.host())
                             ? Runnable::run
                             : offload;
         }
@@ -139,7 +136,7 @@ final class NodeNames extends NameResolverProvider {
                     return StatusOr.fromValue(List.of(new EquivalentAddressGroup(proxied)));
                 }
                 var groups = new ArrayList<EquivalentAddressGroup>();
-                for (var ip : InetAddress.getAllByName(address.host())) {
+                for (var ip : LastKnownAddresses.system().resolve(address.host())) {
                     groups.add(
                             new EquivalentAddressGroup(new InetSocketAddress(ip, address.port())));
                 }
