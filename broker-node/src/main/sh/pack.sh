@@ -87,7 +87,12 @@ tail -c "+$((half + 1))" payload.tar | gzip -6 -n >payload.2
 wait $!
 
 # first_byte has always ten digits, so that the script's length does not depend on it.
-header() { sed "s/@CONTENT@/$content/; s/@FIRST_BYTE@/$1/" "$module/src/main/sh/unpack.sh"; }
+files=$(cd "$image" && find . -type f | cut -c 3- | sort)
+sizes=$(cd "$image" && stat -c %s $files)
+header() {
+    sed "s/@CONTENT@/$content/; s/@FIRST_BYTE@/$1/; s|@FILES@|$(printf '%s ' $files)|
+        s/@SIZES@/$(printf '%s\\n' $sizes | sed 's/\\n$//')/" "$module/src/main/sh/unpack.sh"
+}
 size=$(header 0000000000 | wc -c)
 header "$(printf %010d $((size + 1)))" | cat - payload.1 payload.2 >weir.new
 rm -f payload.tar payload.1 payload.2

@@ -7,6 +7,9 @@
 set -eu
 content=@CONTENT@
 first_byte=@FIRST_BYTE@
+# The regular files inside, and their sizes in bytes, one a line.
+files='@FILES@'
+sizes='@SIZES@'
 self=$0
 temporary=
 
@@ -41,9 +44,28 @@ is_for_data() {
     done
 }
 
-# A directory has its name only once it is complete. Not executable: the file system is noexec.
+# Cleaners of caches delete single files, and an interrupted copy truncates them.
+is_complete() {
+    [ "$(cd "$1/$content" 2>/dev/null && stat -L -c %s $files 2>/dev/null)" = "$sizes" ]
+}
+
+# Not executable: the file system is noexec.
 is_unpacked() {
-    [ -x "$1/$content/runtime/bin/java" ]
+    [ -x "$1/$content/runtime/bin/java" ] && is_complete "$1"
+}
+
+# restore DIRECTORY   replaces missing and truncated files with those in $temporary, each by a rename,
+# so that running nodes and other starts keep the files that are intact.
+restore() {
+    target=$1/$content
+    set -- $sizes
+    for file in $files; do
+        if [ "$(stat -L -c %s "$target/$file" 2>/dev/null)" != "$1" ]; then
+            parent=$target/$file
+            (umask 022 && mkdir -p "${parent%/*}") && mv -f "$temporary/$file" "$target/$file" || return 1
+        fi
+        shift
+    done
 }
 
 payload() {
@@ -52,11 +74,10 @@ payload() {
 
 # unpack DIRECTORY   fails where DIRECTORY cannot be written, is full, or does not let programs run.
 unpack() {
-    if [ -d "$1/$content" ]; then
-        # It is there, and no program may run there.
-        if [ -e "$1/$content/runtime/bin/java" ]; then return 1; fi
-        # Half of it was deleted.
-        rm -rf "${1:?}/$content"
+    # It is there already: either another start was faster, or no program may run there.
+    if is_complete "$1"; then
+        is_unpacked "$1"
+        return
     fi
     mkdir -p "$1" 2>/dev/null || return 1
     temporary=$(mktemp -d "$1/.unpack.XXXXXX" 2>/dev/null) || return 1
@@ -68,8 +89,8 @@ unpack() {
         touch "$temporary"
         # A power cut must not leave empty files under a name that says complete.
         sync -f "$temporary" 2>/dev/null || :
-        # Fails when another start was faster: what that one unpacked is the same.
-        mv -T "$temporary" "$1/$content" 2>/dev/null || :
+        # Fails when the directory exists: it is damaged, or another start was faster.
+        mv -T "$temporary" "$1/$content" 2>/dev/null || is_complete "$1" || restore "$1" 2>/dev/null || :
     elif ! payload | gzip -t 2>/dev/null; then
         fail "$self is damaged: copy it again"
     fi

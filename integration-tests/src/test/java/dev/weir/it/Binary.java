@@ -18,8 +18,8 @@ final class Binary {
     /// What a host must have: a shell, tar, gzip, and of coreutils these.
     private static final List<String> TOOLS =
             List.of(
-                    "sh", "tar", "gzip", "chmod", "id", "mkdir", "mktemp", "mv", "rm", "sync",
-                    "tail", "touch");
+                    "sh", "tar", "gzip", "chmod", "id", "mkdir", "mktemp", "mv", "rm", "stat",
+                    "sync", "tail", "touch");
 
     private final Path file;
     private final Path barePath;
