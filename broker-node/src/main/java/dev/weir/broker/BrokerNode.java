@@ -6,6 +6,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
 import dev.weir.broker.controller.ProcessIdentity;
+import dev.weir.broker.dns.PeerNameRefresher;
 import dev.weir.broker.group.GroupCoordinators;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ServerIdentity;
@@ -19,6 +20,7 @@ import dev.weir.broker.lifecycle.WorkAge;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AssignedOffset;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIds;
@@ -207,6 +209,7 @@ public final class BrokerNode implements AutoCloseable {
         services = services(data, source, forwarding(metadata.channels(), replication), workAge);
         parts.add(Part.SERVICES, services::close);
         NodeGauges.registerBudgets(metrics, services.budgets());
+        parts.add(Part.PEER_NAMES, PeerNameRefresher.start(source));
         var watch = new ProcessWatch(loop, replication::follow);
         parts.add(Part.PROCESS_WATCH, source.subscribe(watch)::close);
         var internal = internalServices(metadata, services, replication);
@@ -436,7 +439,11 @@ public final class BrokerNode implements AutoCloseable {
                             .get(waitMs + MOVE_GRACE_MS, TimeUnit.MILLISECONDS);
             LOG.info("leaders have moved; {} partitions have nobody else to lead them", left);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.warn("leaders did not move in time", e);
+            LOG.warn(
+                    "Waited {} ms for the controller to move this node's leaderships; stopping"
+                            + " without that: {}",
+                    waitMs + MOVE_GRACE_MS,
+                    e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -460,6 +467,6 @@ public final class BrokerNode implements AutoCloseable {
 
     private static void haltProcess(String reason, @Nullable Throwable cause) {
         LOG.error("halting: {}", reason, cause);
-        Runtime.getRuntime().halt(1);
+        Logging.flushAndHalt(1);
     }
 }

@@ -6,6 +6,7 @@ import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AssignedOffset;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
@@ -40,6 +41,7 @@ final class NodeGauges {
         metrics.gauge(
                 NodeMetric.CLOCK_DOUBTED, () -> from.data.clock().doubt().isPresent() ? 1 : 0);
         metrics.gauge(NodeMetric.GC_OVERLOADED, () -> from.gc.isOverloaded() ? 1 : 0);
+        metrics.count(NodeMetric.LOGGING_DROPPED, Logging::droppedLines);
         metrics.gauge(NodeMetric.FLUSH_OLDEST, () -> from.data.oldestFlushMs() / 1_000.0);
         metrics.gauge(NodeMetric.WORK_OLDEST, () -> from.workAgeMs.getAsLong() / 1_000.0);
         metrics.gauge(NodeMetric.DIRECTORY_FAILED, from.data::failed);

@@ -22,6 +22,7 @@ final class StopOrder {
         GROUPS,
         DATA,
         PROCESS_WATCH,
+        PEER_NAMES,
         REPLICATION,
         /// While the connections of other nodes are up: their sessions go to the next controller.
         LEADERSHIP,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.logging.Logging;
 import dev.weir.client.ConnectionConfig;
 
 import org.jspecify.annotations.Nullable;
@@ -184,7 +185,7 @@ final class DevCommand implements Callable<Integer> {
             DevDirectory.delete(temporary);
         }
         if (isReady) {
-            Runtime.getRuntime().halt(0);
+            Logging.flushAndHalt(0);
         }
     }
 }

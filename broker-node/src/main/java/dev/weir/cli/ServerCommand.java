@@ -87,6 +87,7 @@ final class ServerCommand implements Callable<Integer> {
         var config = BrokerConfig.load(file);
         Logging.start(config);
         prepareManagement();
+        var preloading = RuntimePreloader.start(config);
         var logger = LoggerFactory.getLogger(ServerCommand.class);
         for (var listener : config.insecureListeners()) {
             logger.warn(
@@ -98,6 +99,7 @@ final class ServerCommand implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));
         endWithParent();
         node.awaitReady();
+        preloading.join();
         out.println(
                 Json.object()
                         .put("ready", true)
@@ -153,10 +155,10 @@ final class ServerCommand implements Callable<Integer> {
     private static void stop(BrokerNode node, Logger logger) {
         try {
             node.close();
-            Runtime.getRuntime().halt(exitCode);
+            Logging.flushAndHalt(exitCode);
         } catch (RuntimeException e) {
             logger.error("the node did not stop cleanly", e);
-            Runtime.getRuntime().halt(1);
+            Logging.flushAndHalt(1);
         }
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.config.LogLevel;
+import dev.weir.broker.logging.ExitMessageStream;
 import dev.weir.broker.logging.Logging;
 
 import picocli.CommandLine;
@@ -60,7 +61,8 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         }
         var stdout = new StandardOutput(new FileOutputStream(FileDescriptor.out));
         var out = new PrintWriter(stdout, true, UTF_8);
-        var err = new PrintWriter(new FileOutputStream(FileDescriptor.err), true, UTF_8);
+        var stderr = new FileOutputStream(FileDescriptor.err);
+        var err = new PrintWriter(isNode ? new ExitMessageStream(stderr) : stderr, true, UTF_8);
         var code = run(out, err, args);
         out.flush();
         var lost = stdout.failure();

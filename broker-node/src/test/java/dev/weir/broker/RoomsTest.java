@@ -49,6 +49,7 @@ class RoomsTest {
                     "net: error security GRPC",
                     "controller: metadata GRPC",
                     "lifecycle:",
+                    "dns: metadata",
                     "replication: limits metrics net GRPC",
                     "routing: error limits net security GRPC",
                     // Capabilities.
@@ -65,7 +66,7 @@ class RoomsTest {
                     "grpc: admin config error explain fetch group health limits metadata metrics"
                         + " net problem produce routing security survey GRPC",
                     "console: error fetch limits metadata net resend security GRPC",
-                    "kafka: admin config error explain fetch group limits metadata metrics net"
+                    "kafka: admin config dns error explain fetch group limits metadata metrics net"
                             + " produce routing security");
 
     private static Map<String, Set<String>> rows(String... rows) {

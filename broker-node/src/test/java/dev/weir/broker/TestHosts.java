@@ -5,11 +5,15 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.net.spi.InetAddressResolver;
 import java.net.spi.InetAddressResolverProvider;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /// Hosts of the tests' own, beside those of the machine: `weir_1` and the like are this one, and so
 /// is the second address of `weir-all`.
 public final class TestHosts extends InetAddressResolverProvider {
+
+    /// Lookups of `weir-slow` block until this is completed.
+    public static final CompletableFuture<Void> SLOW_RESPONSE = new CompletableFuture<>();
 
     @Override
     public String name() {
@@ -27,6 +31,10 @@ public final class TestHosts extends InetAddressResolverProvider {
                     return Stream.of(
                             InetAddress.getByAddress(host, new byte[] {127, 0, 0, 2}),
                             InetAddress.getByAddress(host, new byte[] {127, 0, 0, 1}));
+                }
+                if (host.equals("weir-slow")) {
+                    SLOW_RESPONSE.join();
+                    return Stream.of(InetAddress.getByAddress(host, new byte[] {127, 0, 0, 1}));
                 }
                 return host.matches("weir_\\d")
                         ? Stream.of(InetAddress.getByAddress(host, new byte[] {127, 0, 0, 1}))

@@ -10,11 +10,13 @@ import com.google.gson.JsonParser;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -148,6 +150,54 @@ class BinaryIT {
         assertSaysItsVersion(weir.run(environment, "--version"));
 
         assertThat(list(cacheIn(environment))).containsExactly(unpacked);
+    }
+
+    @Test
+    @Tag("long")
+    void missingAndTruncatedFilesAreRestoredAndIntactOnesKept() throws IOException {
+        var environment = homeOfAPerson(directory);
+        weir.run(environment, "--version").assertSucceeded();
+        var unpacked = list(cacheIn(environment)).getFirst();
+        var intact = unpacked.resolve("runtime/lib/modules");
+        var inode = Files.getAttribute(intact, "unix:ino");
+        Files.delete(unpacked.resolve("server.jvm"));
+        Shell.run("rm", "-r", unpacked.resolve("native").toString());
+        Files.writeString(unpacked.resolve("lib/weir.jar"), "PK");
+
+        assertSaysItsVersion(weir.run(environment, "--version"));
+
+        var original = list(cacheIn(home)).getFirst();
+        for (var file : List.of("server.jvm", "native/libsnappyjava.so", "lib/weir.jar")) {
+            assertThat(unpacked.resolve(file)).hasSameBinaryContentAs(original.resolve(file));
+        }
+        assertThat(Files.getAttribute(intact, "unix:ino")).isEqualTo(inode);
+        assertThat(list(cacheIn(environment))).containsExactly(unpacked);
+    }
+
+    @Test
+    @Tag("long")
+    void runningNodeSurvivesTheDeletionOfAllUnpackedFiles() throws Exception {
+        var cache = directory.resolve("cache").toString();
+        var data = directory.resolve("cluster");
+        try (var node = DevNode.start(data, Map.of("WEIR_CACHE_DIR", cache))) {
+            Shell.run("rm", "-r", cache);
+
+            node.run("topic", "create", "t", "--partitions", "1").assertSucceeded();
+            for (var codec : List.of("gzip", "snappy", "lz4", "zstd")) {
+                var input = (codec.repeat(50) + "\n").getBytes(UTF_8);
+                node.runWithInput(input, "produce", "t", "--compression", codec).assertSucceeded();
+            }
+            var console =
+                    node.ready().getAsJsonArray("nodes").get(0).getAsJsonObject().get("console");
+            try (var page = URI.create(console.getAsString()).toURL().openStream()) {
+                assertThat(new String(page.readAllBytes(), UTF_8)).contains("<html");
+            }
+
+            assertThat(node.stop()).isZero();
+            assertThat(node.config().resolveSibling("server.log"))
+                    .content()
+                    .doesNotContain(" ERROR ", "Cannot preload");
+        }
     }
 
     @Test

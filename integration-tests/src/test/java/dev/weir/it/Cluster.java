@@ -44,6 +44,11 @@ final class Cluster implements AutoCloseable {
 
         /// Further lines of its file.
         String lines(int node);
+
+        /// The name by which other nodes reach it.
+        default String peerName(int node) {
+            return host(node);
+        }
     }
 
     /// Loopback.
@@ -161,6 +166,13 @@ final class Cluster implements AutoCloseable {
                                     place.lines(id)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+        var name = place.peerName(id);
+        if (!name.equals(host)) {
+            append(config, "quorum.advertised.address=" + name + ":" + quorumPorts.get(id) + "\n");
+            append(
+                    config,
+                    "internal.advertised.address=" + name + ":" + internalPorts.get(id) + "\n");
         }
         var node = new ClusterNode(id, host, port, config, place.prefix(id));
         nodes.put(id, node);

@@ -235,7 +235,7 @@ final class ClusterNode {
     /// What it logged.
     String logText() {
         try {
-            return Files.exists(log()) ? Files.readString(log()) : "";
+            return Files.isRegularFile(log()) ? Files.readString(log()) : "";
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

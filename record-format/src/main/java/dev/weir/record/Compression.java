@@ -54,4 +54,11 @@ public enum Compression {
         }
         return Optional.empty();
     }
+
+    /// Loads this codec's native library now, instead of with the first batch that needs it.
+    ///
+    /// @throws LinkageError if the library cannot be loaded
+    public void preload() {
+        Codecs.compress(this, new byte[1], 0, 1);
+    }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.logging;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -12,17 +14,22 @@ import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LogFormat;
 import dev.weir.broker.config.LogLevel;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.util.Map;
 
 /// Sets up where log lines go, once, at the start of the process and before anything logs.
 ///
 /// Lines go to standard error, one event a line (a stack trace follows on indented lines of its own
 /// in the text form, and is a field in the JSON form).
+///
+/// Logging never blocks: see [LogQueue]. End the process with [#flushAndHalt] or `System.exit`, so
+/// that queued lines are written.
 public final class Logging {
 
     /// Libraries that say at INFO what only their authors want to know. A level in the
@@ -40,15 +47,53 @@ public final class Logging {
                     "org.apache.ratis.thirdparty",
                     Level.ERROR);
 
+    private static volatile @Nullable LogQueue queue;
+
     private Logging() {}
 
-    /// Logs as a node's configuration says.
+    /// Logs as a node's configuration says. Also sends `System.out`, `System.err` and uncaught
+    /// exceptions to the log.
     public static void start(BrokerConfig config) {
         start(
                 config.get(BrokerConfigKey.LOG_LEVEL),
                 config.get(BrokerConfigKey.LOG_LEVELS),
                 config.get(BrokerConfigKey.LOG_FORMAT),
                 new FileOutputStream(FileDescriptor.err));
+        captureStandardStreams();
+    }
+
+    static void captureStandardStreams() {
+        System.setOut(toLogger("stdout"));
+        System.setErr(toLogger("stderr"));
+        var logger = LoggerFactory.getLogger(Logging.class);
+        Thread.setDefaultUncaughtExceptionHandler(
+                (thread, e) -> logger.error("Thread {} failed", thread.getName(), e));
+    }
+
+    private static PrintStream toLogger(String name) {
+        return new PrintStream(new LoggerOutputStream(LoggerFactory.getLogger(name)), true, UTF_8);
+    }
+
+    /// Returns the number of events that were dropped because standard error did not accept them.
+    public static long droppedLines() {
+        var current = queue;
+        return current == null ? 0 : current.dropped();
+    }
+
+    /// Writes the queued lines and ends the process without running shutdown hooks. A stalled
+    /// reader delays this by at most 1 s, and a slow one by at most 5 s.
+    public static void flushAndHalt(int exitCode) {
+        try {
+            flush();
+        } finally {
+            Runtime.getRuntime().halt(exitCode);
+        }
+    }
+
+    /// See [LogQueue#flush].
+    static boolean flush() {
+        var current = queue;
+        return current == null || current.flush();
     }
 
     /// Logs to standard error as text, for looking into a command.
@@ -66,25 +111,25 @@ public final class Logging {
 
     static void start(
             LogLevel level, Map<String, LogLevel> levels, LogFormat format, OutputStream out) {
-        start(level, levels, format, new LineAppender(System::nanoTime), out);
+        start(level, levels, format, new RepeatLimiter(System::nanoTime), out);
     }
 
     static void start(
             LogLevel level,
             Map<String, LogLevel> levels,
             LogFormat format,
-            LineAppender appender,
+            RepeatLimiter repeats,
             OutputStream out) {
         var context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
         var encoder = encoder(format);
         encoder.setContext(context);
         encoder.start();
-        appender.setContext(context);
-        appender.setName("stderr");
-        appender.setEncoder(encoder);
-        appender.setOutputStream(out);
-        appender.start();
+        if (queue == null) {
+            Runtime.getRuntime().addShutdownHook(new Thread(Logging::flush, "weir-log-flush"));
+        }
+        var appender = new LogQueue(context, repeats, encoder, out);
+        queue = appender;
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.addAppender(appender);
         root.setLevel(toLogback(level));

@@ -261,6 +261,11 @@ public enum NodeMetric {
             "1 from when garbage collection pauses take half of this node's time until it has"
                     + " recovered. Healthy nodes lead its partitions meanwhile."),
 
+    LOGGING_DROPPED(
+            "weir_logging_dropped_lines_total",
+            "counter",
+            "Log lines that were dropped because standard error was blocked, too slow or failing."),
+
     CLOCK_DOUBTED(
             "weir_node_doubted_clocks",
             "gauge",

@@ -2,6 +2,7 @@
 package dev.weir.broker.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -16,11 +17,17 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 @Isolated("where the process logs to is one for all: a class beside it would log into these lines")
 class LoggingTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final String EVIL = "a\r\nERROR forged\u001b[31m\u0000\u202e\"\\";
 
@@ -50,8 +57,8 @@ class LoggingTest {
     @Test
     void aWarningThatComesAgainAndAgainDoesNotFillTheLog() {
         var nowNs = new AtomicLong();
-        var appender = new LineAppender(nowNs::get);
-        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, appender, out);
+        var repeats = new RepeatLimiter(nowNs::get);
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, repeats, out);
         var log = LoggerFactory.getLogger("dev.weir.x");
 
         for (int i = 0; i < 1_000; i++) {
@@ -110,7 +117,116 @@ class LoggingTest {
         assertThat(text().lines()).hasSize(2).allMatch(line -> line.endsWith("- yes"));
     }
 
+    @Test
+    void stalledOutputBlocksNoThreadAndDroppedLinesAreCountedAndReported() {
+        var output = new FaultyOutput();
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, output);
+        var log = LoggerFactory.getLogger("dev.weir.x");
+        int lines = 2 * LogQueue.EVENTS_MAX;
+
+        try {
+            assertTimeoutPreemptively(
+                    TIMEOUT,
+                    () -> {
+                        for (int i = 0; i < lines; i++) {
+                            log.info("line {}", i);
+                        }
+                        log.error("the last error");
+                        Logging.flush();
+                    });
+        } finally {
+            output.resumed.complete(null);
+        }
+
+        long dropped = Logging.droppedLines();
+        assertThat(dropped).isGreaterThan(LogQueue.EVENTS_MAX);
+        assertThat(text()).contains("the last error", "Dropped " + dropped + " log lines");
+        assertThat(text().lines().filter(line -> line.contains(" - line ")).count())
+                .isEqualTo(lines - dropped);
+    }
+
+    @Test
+    void longMessagesAreDroppedBeforeTheyFillTheHeap() {
+        var output = new FaultyOutput();
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, output);
+
+        for (int i = 0; i < 100; i++) {
+            LoggerFactory.getLogger("dev.weir.x").info("x".repeat(100_000));
+        }
+        output.resumed.complete(null);
+
+        assertThat(Logging.droppedLines()).isBetween(75L, 99L);
+    }
+
+    @Test
+    void loggingResumesAfterFailedWrites() {
+        var output = new FaultyOutput();
+        output.failures = 2;
+        output.resumed.complete(null);
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, output);
+
+        for (int i = 1; i <= 3; i++) {
+            LoggerFactory.getLogger("dev.weir.x").info("line {}", i);
+        }
+
+        assertThat(text()).contains("line 3", "Dropped 2 log lines").doesNotContain("line 2");
+    }
+
+    @Test
+    void standardStreamsAndUncaughtExceptionsGoThroughTheQueue() throws InterruptedException {
+        var stdout = System.out;
+        var stderr = System.err;
+        var handler = Thread.getDefaultUncaughtExceptionHandler();
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, out);
+        try {
+            Logging.captureStandardStreams();
+            System.out.println("printed {}");
+            System.err.println("complained");
+            Runnable failing =
+                    () -> {
+                        throw new IllegalStateException("uncaught");
+                    };
+            Thread.ofPlatform().name("doomed").start(failing).join();
+        } finally {
+            System.setOut(stdout);
+            System.setErr(stderr);
+            Thread.setDefaultUncaughtExceptionHandler(handler);
+        }
+
+        assertThat(text())
+                .contains("stdout - printed {}\n", "stderr - complained\n")
+                .contains("Thread doomed failed\n\tjava.lang.IllegalStateException: uncaught");
+    }
+
+    /// Blocks until it is resumed, then fails the given number of writes.
+    private final class FaultyOutput extends OutputStream {
+        private final CompletableFuture<Void> resumed = new CompletableFuture<>();
+        private int failures;
+
+        @Override
+        public void write(int b) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void write(byte[] line) throws IOException {
+            resumed.join();
+            if (failures-- > 0) {
+                throw new IOException("No space left on device");
+            }
+            out.write(line);
+        }
+    }
+
+    /// Returns the output once everything that was logged has been written.
     private String text() {
+        assertTimeoutPreemptively(
+                TIMEOUT,
+                () -> {
+                    while (!Logging.flush()) {
+                        Thread.yield();
+                    }
+                });
         return out.toString(UTF_8);
     }
 }

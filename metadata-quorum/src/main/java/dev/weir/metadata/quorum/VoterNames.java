@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
+import org.apache.ratis.thirdparty.io.grpc.LoadBalancerRegistry;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverProvider;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
@@ -28,6 +29,8 @@ final class VoterNames extends NameResolverProvider {
 
     static {
         NameResolverRegistry.getDefaultRegistry().register(new VoterNames());
+        // It reads the jar, which may have been deleted by the time a sole voter first connects.
+        var _ = LoadBalancerRegistry.getDefaultRegistry();
     }
 
     private VoterNames() {}

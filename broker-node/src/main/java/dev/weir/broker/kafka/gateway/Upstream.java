@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
+import dev.weir.broker.dns.NonBlockingResolverGroup;
 import dev.weir.broker.kafka.gateway.Question.Reply;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.kafka.Frames;
@@ -54,6 +55,7 @@ final class Upstream implements AutoCloseable {
                 new Bootstrap()
                         .group(loop)
                         .channel(type)
+                        .resolver(NonBlockingResolverGroup.INSTANCE)
                         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS)
                         .handler(
                                 new ChannelInitializer<>() {

@@ -2,28 +2,33 @@
 package dev.weir.broker.logging;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.LoggingEvent;
-import ch.qos.logback.core.OutputStreamAppender;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Writes lines, and no warning without end: what fails many times a second would fill a disk with
-/// its log, and hide everything else. Of each kind of warning and error [#KIND_MAX] a minute are
-/// written; a kind is a message before its values are put in.
-final class LineAppender extends OutputStreamAppender<ILoggingEvent> {
+/// Limits repeated warnings and errors, which would otherwise fill the disk and hide all other
+/// lines. At most [#KIND_MAX] events of each kind pass per minute; a kind is a logger and a message
+/// template. Thread-safe.
+final class RepeatLimiter {
 
-    /// Lines of one kind a minute.
+    /// Events of one kind per minute.
     static final int KIND_MAX = 20;
 
     private static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
 
-    /// Libraries may make up messages without end.
+    /// Libraries may create any number of message templates.
     private static final int KINDS_MAX = 1_000;
+
+    /// What to do with an event.
+    enum Decision {
+        WRITE,
+        /// Write it, and say that more of its kind are suppressed.
+        WRITE_LAST,
+        SUPPRESS
+    }
 
     private static final class Window {
         private long beganNs;
@@ -44,23 +49,17 @@ final class LineAppender extends OutputStreamAppender<ILoggingEvent> {
             };
 
     /// @param nowNs monotonic
-    LineAppender(LongSupplier nowNs) {
+    RepeatLimiter(LongSupplier nowNs) {
         this.nowNs = nowNs;
     }
 
-    @Override
-    protected void append(ILoggingEvent event) {
-        if (!event.getLevel().isGreaterOrEqual(Level.WARN)) {
-            super.append(event);
-            return;
-        }
-        int line = count(event);
-        if (line <= KIND_MAX) {
-            super.append(event);
-        }
+    /// Counts the event and decides about it.
+    Decision decide(ILoggingEvent event) {
+        int line = event.getLevel().isGreaterOrEqual(Level.WARN) ? count(event) : 0;
         if (line == KIND_MAX) {
-            super.append(leftOut(event));
+            return Decision.WRITE_LAST;
         }
+        return line < KIND_MAX ? Decision.WRITE : Decision.SUPPRESS;
     }
 
     /// Which one of its kind it is in this minute, from 1 on.
@@ -76,15 +75,5 @@ final class LineAppender extends OutputStreamAppender<ILoggingEvent> {
             }
             return ++window.lines;
         }
-    }
-
-    private ILoggingEvent leftOut(ILoggingEvent last) {
-        return new LoggingEvent(
-                LineAppender.class.getName(),
-                ((LoggerContext) getContext()).getLogger(last.getLoggerName()),
-                last.getLevel(),
-                "More lines like the last one are left out for the rest of the minute",
-                null,
-                null);
     }
 }

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.dns;
+
+import dev.weir.client.net.LastKnownAddresses;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.net.spi.InetAddressResolver;
+import java.net.spi.InetAddressResolver.LookupPolicy;
+import java.net.spi.InetAddressResolverProvider;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/// Puts [LastKnownAddresses] behind every name lookup of the process, including those of Ratis,
+/// Netty and the controller's probes. The JVM finds it through `ServiceLoader` (JEP 418).
+///
+/// The JDK's `networkaddress.cache.stale.ttl` is not sufficient: it makes one caller wait for each
+/// refresh, which takes 10 s or more while the name server is silent.
+public final class LastKnownResolverProvider extends InetAddressResolverProvider {
+
+    /// Called by `ServiceLoader`.
+    public LastKnownResolverProvider() {}
+
+    @Override
+    public String name() {
+        return "weir";
+    }
+
+    @Override
+    public InetAddressResolver get(Configuration configuration) {
+        return new Resolver(configuration.builtinResolver());
+    }
+
+    private static final class Resolver implements InetAddressResolver {
+
+        private final InetAddressResolver builtin;
+        private final Map<Integer, LastKnownAddresses> byPolicy = new ConcurrentHashMap<>();
+
+        Resolver(InetAddressResolver builtin) {
+            this.builtin = builtin;
+        }
+
+        @Override
+        public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
+                throws UnknownHostException {
+            var addresses = byPolicy.computeIfAbsent(policy.characteristics(), _ -> create(policy));
+            return addresses.resolve(host).stream();
+        }
+
+        private LastKnownAddresses create(LookupPolicy policy) {
+            return new LastKnownAddresses(
+                    host -> builtin.lookupByName(host, policy).toList(),
+                    LastKnownAddresses.FRESH_WAIT);
+        }
+
+        @Override
+        public String lookupByAddress(byte[] address) throws UnknownHostException {
+            return builtin.lookupByAddress(address);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.dns;
+
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.client.net.LastKnownAddresses;
+import dev.weir.client.net.NodeAddress;
+import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.watch.ImageListener;
+import dev.weir.turns.NamedThreads;
+import dev.weir.turns.PeriodicTask;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.stream.Stream;
+
+/// Resolves the host names of all voters and brokers ahead of need: whenever the brokers change,
+/// and every 10 s. Two followers first connect to each other when their leader fails, and without
+/// this they would have no last known address to fall back to.
+///
+/// Lookups run in the background and do not wait for each other.
+public final class PeerNameRefresher implements ImageListener {
+
+    private static final long PERIOD_MS = 10_000;
+
+    private final MetadataSource metadata;
+    private final ScheduledThreadPoolExecutor thread =
+            new ScheduledThreadPoolExecutor(
+                    1, new NamedThreads("peer-names"), new ThreadPoolExecutor.DiscardPolicy());
+
+    /// Owned by the thread that applies metadata.
+    private @Nullable BrokersImage brokers;
+
+    private PeerNameRefresher(MetadataSource metadata) {
+        this.metadata = metadata;
+    }
+
+    /// Starts refreshing.
+    ///
+    /// @return stops it
+    public static Runnable start(MetadataSource metadata) {
+        var refresher = new PeerNameRefresher(metadata);
+        var _ = PeriodicTask.start(refresher.thread, PERIOD_MS, "peer names", refresher::refresh);
+        var subscription = metadata.subscribe(refresher);
+        return () -> {
+            subscription.close();
+            refresher.thread.shutdownNow();
+        };
+    }
+
+    @Override
+    public void onSnapshot(ClusterImage image) {
+        if (!image.brokers().equals(brokers)) {
+            brokers = image.brokers();
+            thread.execute(this::refresh);
+        }
+    }
+
+    @Override
+    public void onDelta(ClusterImage image, ImageDelta delta) {
+        onSnapshot(image);
+    }
+
+    private void refresh() {
+        var ofVoters =
+                metadata.status().voters().stream()
+                        .map(voter -> NodeAddress.parse(voter.address()).host());
+        var ofBrokers =
+                metadata.image().brokers().all().stream()
+                        .map(broker -> broker.registration().internalEndpoint().host());
+        Stream.concat(ofVoters, ofBrokers)
+                .distinct()
+                .forEach(LastKnownAddresses.system()::prefetch);
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.dns;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.weir.broker.TestHosts;
+import dev.weir.broker.net.EventLoops;
+
+import org.junit.jupiter.api.Test;
+
+import java.net.InetSocketAddress;
+
+class NonBlockingResolverGroupTest {
+
+    @Test
+    void eventLoopKeepsRunningDuringALookup() throws Exception {
+        try (var loops = EventLoops.start(1)) {
+            var loop = loops.workers().next();
+            var resolver = NonBlockingResolverGroup.INSTANCE.getResolver(loop);
+            var name = InetSocketAddress.createUnresolved("weir-slow", 1);
+            try {
+                var lookup = loop.submit(() -> resolver.resolve(name)).get(60, SECONDS);
+                assertThat(lookup.isDone()).isFalse();
+
+                TestHosts.SLOW_RESPONSE.complete(null);
+                assertThat(lookup.get(60, SECONDS).getAddress().isLoopbackAddress()).isTrue();
+            } finally {
+                TestHosts.SLOW_RESPONSE.complete(null);
+            }
+        }
+    }
+}

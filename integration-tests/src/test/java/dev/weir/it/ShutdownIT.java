@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/// A node stops in order, also if its peers stop at the same time or its log is not read.
+@Tag("long")
+class ShutdownIT {
+
+    @TempDir Path directory;
+
+    @Test
+    void sigtermToAllNodesUnderWritesLogsNoErrorAndNoStackTrace() {
+        try (var cluster = Cluster.start(directory, 3);
+                var client = cluster.connect()) {
+            cluster.createTopic(client, "t", 6);
+            try (var load = Load.start("t", 6, cluster.connection())) {
+                load.awaitMore(200);
+                var lengths = cluster.nodes().stream().map(n -> n.logText().length()).toList();
+
+                cluster.terminateAll();
+
+                for (var node : cluster.nodes()) {
+                    assertThat(node.awaitEnd()).isZero();
+                    assertThat(node.logText().substring(lengths.get(node.id() - 1)))
+                            .contains("- stopped")
+                            .doesNotContain(" ERROR ", "\n\t");
+                }
+            }
+        }
+    }
+
+    @Test
+    void nodeWithAStalledLogReaderServesStopsAndReportsAFailedStart() throws Exception {
+        try (var cluster = Cluster.start(directory, 1)) {
+            var node = cluster.node(1);
+            node.terminate();
+            Files.writeString(node.config(), "log.level=debug\n", StandardOpenOption.APPEND);
+            Files.delete(node.log());
+            Shell.run("mkfifo", node.log().toString());
+            // Holds the pipe open without reading it.
+            try (var _ = new RandomAccessFile(node.log().toFile(), "rw")) {
+                var fill = "dd if=/dev/zero of=\"$0\" bs=1 oflag=nonblock 2>/dev/null || :";
+                Shell.run("sh", "-c", fill, node.log().toString());
+
+                cluster.restart(1);
+                cluster.run("topic", "create", "t", "--partitions", "1").assertSucceeded();
+                var second = Cli.builder("server", "--config", node.config().toString());
+                var refused = second.redirectError(node.log().toFile()).start();
+                try {
+                    Await.until("the second process exits", () -> !refused.isAlive());
+                    assertThat(refused.exitValue()).isEqualTo(1);
+                } finally {
+                    refused.destroyForcibly();
+                }
+
+                assertThat(node.terminate()).isZero();
+            }
+        }
+    }
+}
