@@ -2,212 +2,400 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: WeirClusterDown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="node-1"}', values: '1 0x80'}
+      - {series: 'up{job="weir",instance="node-2"}', values: '1 0x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirClusterDown, exp_alerts: []}
+      - eval_time: 4m
+        alertname: WeirClusterDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir}
+            exp_annotations:
+              runbook: docs/runbook.md#weirclusterdown
+              summary: 'No node of weir can be scraped'
+  - name: WeirTargetsMissing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="node-1"}', values: '1 stale'}
+      - {series: 'up{job="weir-staging",instance="other"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirTargetsMissing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirTargetsMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir}
+            exp_annotations:
+              runbook: docs/runbook.md#weirtargetsmissing
+              summary: 'Prometheus has no targets for weir'
+  - name: WeirNoController
+    interval: 1m
+    input_series:
+      - {series: 'weir_controller_active_controllers{job="weir",instance="node-1"}', values: '1 0x80'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="other"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirNoController, exp_alerts: []}
+      - eval_time: 4m
+        alertname: WeirNoController
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir}
+            exp_annotations:
+              runbook: docs/runbook.md#weirnocontroller
+              summary: 'weir has no active controller'
+  - name: WeirHealthUnknown
+    interval: 1m
+    input_series:
+      - {series: 'weir_controller_active_controllers{job="weir",instance="node-1"}', values: '1x81'}
+      - {series: 'weir_cluster_health_status{job="weir",instance="node-1"}', values: '0 NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="other"}', values: '1x81'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="other"}', values: '0x81'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirHealthUnknown, exp_alerts: []}
+      - eval_time: 5m
+        alertname: WeirHealthUnknown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir}
+            exp_annotations:
+              runbook: docs/runbook.md#weirhealthunknown
+              summary: 'The controller of weir cannot evaluate its health'
   - name: WeirPartitionsWithoutLeader
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_leaderless_partitions{instance="node-1"}', values: '0 3x20'}
+      - {series: 'weir_cluster_leaderless_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_leaderless_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_leaderless_partitions{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirPartitionsWithoutLeader, exp_alerts: []}
-      - eval_time: 3m
+      - eval_time: 4m
         alertname: WeirPartitionsWithoutLeader
         exp_alerts:
-          - exp_labels: {severity: critical}
+          - exp_labels: {severity: critical, job: weir}
             exp_annotations:
               runbook: docs/runbook.md#weirpartitionswithoutleader
               summary: 'Partitions without a leader: 3. Nothing is written or read there'
   - name: WeirWritesRefused
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_below_minimum_partitions{instance="node-1"}', values: '0 3x20'}
+      - {series: 'weir_cluster_below_minimum_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_below_minimum_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_below_minimum_partitions{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirWritesRefused, exp_alerts: []}
-      - eval_time: 3m
+      - eval_time: 4m
         alertname: WeirWritesRefused
         exp_alerts:
-          - exp_labels: {severity: critical}
+          - exp_labels: {severity: critical, job: weir}
             exp_annotations:
               runbook: docs/runbook.md#weirwritesrefused
               summary: 'Partitions that take no writes: 3. Too few replicas are in sync'
-  - name: WeirNoController
-    interval: 1m
-    input_series:
-      - {series: 'weir_controller_active_controllers{instance="node-1"}', values: '1 0x20'}
-    alert_rule_test:
-      - {eval_time: 0m, alertname: WeirNoController, exp_alerts: []}
-      - eval_time: 3m
-        alertname: WeirNoController
-        exp_alerts:
-          - exp_labels: {severity: critical}
-            exp_annotations:
-              runbook: docs/runbook.md#weirnocontroller
-              summary: 'Nobody controls the cluster'
   - name: WeirCommittedRecordsCut
     interval: 1m
     input_series:
-      - {series: 'weir_partition_committed_cuts_total{instance="node-1"}', values: '0 1x20'}
+      - {series: 'weir_partition_committed_cuts_total{job="weir",instance="node-1"}', values: '0 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirCommittedRecordsCut, exp_alerts: []}
       - eval_time: 3m
         alertname: WeirCommittedRecordsCut
         exp_alerts:
-          - exp_labels: {severity: critical, instance: node-1}
+          - exp_labels: {severity: critical, job: weir, instance: node-1}
             exp_annotations:
               runbook: docs/runbook.md#weircommittedrecordscut
               summary: 'node-1 gave up records that had been acknowledged'
   - name: WeirDiskFailed
     interval: 1m
     input_series:
-      - {series: 'weir_storage_failed_directories{instance="node-1"}', values: '0 1x20'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DISK_FAILED",severity="broken",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirDiskFailed, exp_alerts: []}
       - eval_time: 3m
         alertname: WeirDiskFailed
         exp_alerts:
-          - exp_labels: {severity: critical, instance: node-1}
+          - exp_labels: {severity: critical, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirdiskfailed
-              summary: 'A disk of node-1 failed'
+              summary: 'A disk of node 2 failed'
+  - name: WeirClusterUnhealthy
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DISK_FULL",severity="broken",node="2"}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="PARTITIONS_OFFLINE",severity="broken",node=""}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirClusterUnhealthy, exp_alerts: []}
+      - eval_time: 4m
+        alertname: WeirClusterUnhealthy
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir, node: '2', code: DISK_FULL}
+            exp_annotations:
+              runbook: docs/runbook.md#weirclusterunhealthy
+              summary: 'weir is unhealthy: DISK_FULL'
+  - name: WeirQuorumAtRisk
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_unavailable_voters{job="weir",instance="node-1"}', values: '0 1x80'}
+      - {series: 'weir_cluster_spare_voters{job="weir",instance="node-1"}', values: '1 0x80'}
+      - {series: 'weir_cluster_unavailable_voters{job="weir-dev",instance="single"}', values: '0x81'}
+      - {series: 'weir_cluster_spare_voters{job="weir-dev",instance="single"}', values: '0x81'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirQuorumAtRisk, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirQuorumAtRisk
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir}
+            exp_annotations:
+              runbook: docs/runbook.md#weirquorumatrisk
+              summary: 'The metadata quorum of weir cannot lose another voter'
   - name: WeirNodeAway
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_absent_nodes{instance="node-1"}', values: '0 1x20'}
+      - {series: 'weir_cluster_absent_nodes{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_absent_nodes{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_absent_nodes{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirNodeAway, exp_alerts: []}
       - eval_time: 8m
         alertname: WeirNodeAway
         exp_alerts:
-          - exp_labels: {severity: warning}
+          - exp_labels: {severity: warning, job: weir}
             exp_annotations:
               runbook: docs/runbook.md#weirnodeaway
-              summary: 'Nodes that are not heard: 1'
+              summary: 'Nodes that are not heard: 3'
+  - name: WeirScrapeFailed
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="node-1"}', values: '1 0x80'}
+      - {series: 'up{job="weir",instance="node-2"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirScrapeFailed, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirScrapeFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, instance: node-1}
+            exp_annotations:
+              runbook: docs/runbook.md#weirscrapefailed
+              summary: 'node-1 cannot be scraped'
   - name: WeirReplicasBehind
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_out_of_sync_partitions{instance="node-1"}', values: '0 7x60'}
+      - {series: 'weir_cluster_out_of_sync_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_out_of_sync_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_out_of_sync_partitions{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirReplicasBehind, exp_alerts: []}
-      - eval_time: 40m
+      - eval_time: 33m
         alertname: WeirReplicasBehind
         exp_alerts:
-          - exp_labels: {severity: warning}
+          - exp_labels: {severity: warning, job: weir}
             exp_annotations:
               runbook: docs/runbook.md#weirreplicasbehind
-              summary: 'Partitions with a replica out of sync for half an hour: 7'
+              summary: 'Partitions with a replica out of sync for half an hour: 3'
   - name: WeirReplicaAhead
     interval: 1m
     input_series:
-      - {series: 'weir_partition_ahead_partitions{instance="node-1"}', values: '0 1x40'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REPLICAS_AHEAD",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirReplicaAhead, exp_alerts: []}
-      - eval_time: 15m
+      - eval_time: 13m
         alertname: WeirReplicaAhead
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirreplicaahead
-              summary: 'node-1 has committed records that their leaders lack'
+              summary: 'Node 2 has committed records that their leaders lack'
   - name: WeirDiskNearlyFull
     interval: 1m
     input_series:
-      - {series: 'weir_storage_free_bytes{instance="node-1"}', values: '500 50x40'}
-      - {series: 'weir_storage_size_bytes{instance="node-1"}', values: '1000x41'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DISK_NEARLY_FULL",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirDiskNearlyFull, exp_alerts: []}
-      - eval_time: 15m
+      - eval_time: 13m
         alertname: WeirDiskNearlyFull
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirdisknearlyfull
-              summary: 'A disk of node-1 has 5% left'
+              summary: 'A disk of node 2 is nearly full'
   - name: WeirDiskFullWithinADay
     interval: 1m
     input_series:
-      - {series: 'weir_storage_free_bytes{instance="node-1"}', values: '1000000-1000x200'}
+      - {series: 'weir_storage_free_bytes{job="weir",instance="node-1"}', values: '1000 999 NaN 997-1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirDiskFullWithinADay, exp_alerts: []}
-      - eval_time: 120m
+      - eval_time: 63m
         alertname: WeirDiskFullWithinADay
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, instance: node-1}
             exp_annotations:
               runbook: docs/runbook.md#weirdiskfullwithinaday
               summary: 'A disk of node-1 is full within a day if it goes on like that'
   - name: WeirDiskHangs
     interval: 1m
     input_series:
-      - {series: 'weir_node_work_oldest_seconds{instance="node-1"}', values: '0 5x20'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="NODE_STALLED",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirDiskHangs, exp_alerts: []}
       - eval_time: 3m
         alertname: WeirDiskHangs
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirdiskhangs
-              summary: 'Work of node-1 has waited 5s for a disk'
+              summary: 'Node 2 has been waiting for a disk or a thread for seconds'
   - name: WeirRecordsDamaged
     interval: 1m
     input_series:
-      - {series: 'weir_scrub_damaged_partitions{instance="node-1"}', values: '0 1x40'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REPLICAS_CORRUPT",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirRecordsDamaged, exp_alerts: []}
-      - eval_time: 15m
+      - eval_time: 13m
         alertname: WeirRecordsDamaged
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirrecordsdamaged
-              summary: 'node-1 has damaged records that nobody could mend yet'
+              summary: 'Node 2 has corrupt records that could not be repaired yet'
   - name: WeirGroupBehind
     interval: 1m
     input_series:
-      - {series: 'weir_group_behind_seconds{instance="node-1"}', values: '0 700x40'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_LAGGING",severity="degraded",node=""}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_WITHOUT_MEMBERS",severity="degraded",node=""}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirGroupBehind, exp_alerts: []}
-      - eval_time: 10m
+      - eval_time: 13m
         alertname: WeirGroupBehind
         exp_alerts:
-          - exp_labels: {severity: warning}
+          - exp_labels: {severity: warning, job: weir}
             exp_annotations:
               runbook: docs/runbook.md#weirgroupbehind
-              summary: 'A consumer group is 11m 40s behind'
+              summary: 'Consumer groups that lag or have no members: 2'
   - name: WeirClockWrong
     interval: 1m
     input_series:
-      - {series: 'weir_node_doubted_clocks{instance="node-1"}', values: '0 1x40'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="CLOCK_UNRELIABLE",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirClockWrong, exp_alerts: []}
-      - eval_time: 10m
+      - eval_time: 8m
         alertname: WeirClockWrong
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirclockwrong
-              summary: 'The clock of node-1 cannot be right'
+              summary: 'The clock of node 2 cannot be right'
   - name: WeirGcOverloaded
     interval: 1m
     input_series:
-      - {series: 'weir_node_gc_overloaded{instance="node-1"}', values: '0 1x10'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GC_OVERLOADED",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirGcOverloaded, exp_alerts: []}
-      - eval_time: 2m
+      - eval_time: 3m
         alertname: WeirGcOverloaded
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirgcoverloaded
-              summary: 'node-1 is stuck in garbage collection'
+              summary: 'Node 2 is stuck in garbage collection'
   - name: WeirConnectionsRefused
     interval: 1m
     input_series:
-      - {series: 'weir_connection_refusals_total{instance="node-1"}', values: '0 4x20'}
+      - {series: 'weir_connection_refusals_total{job="weir",instance="node-1"}', values: '0+1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirConnectionsRefused, exp_alerts: []}
-      - eval_time: 2m
+      - eval_time: 3m
         alertname: WeirConnectionsRefused
         exp_alerts:
-          - exp_labels: {severity: warning, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, instance: node-1}
             exp_annotations:
               runbook: docs/runbook.md#weirconnectionsrefused
               summary: 'node-1 has as many connections as it may, and refuses new ones'
+  - name: WeirClusterDegraded
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="NODE_UNREACHABLE",severity="degraded",node="2"}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GC_OVERLOADED",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirClusterDegraded, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirClusterDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: '2', code: NODE_UNREACHABLE}
+            exp_annotations:
+              runbook: docs/runbook.md#weirclusterdegraded
+              summary: 'weir is degraded: NODE_UNREACHABLE'
+  - name: two healthy clusters raise nothing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a"}', values: '1x30'}
+      - {series: 'up{job="weir",instance="b"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir",instance="a"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'up{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'up{job="weir-staging",instance="b"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="b"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="a"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+    promql_expr_test:
+      - expr: group by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+  - name: all nodes are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a"}', values: '1 0x30'}
+      - {series: 'up{job="weir",instance="b"}', values: '1 0x30'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '1 stale'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '0 stale'}
+    promql_expr_test:
+      - expr: group by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{job="weir", alertname="WeirClusterDown"}', value: 1}
+  - name: all nodes are down beside a healthy cluster
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a"}', values: '1 0x30'}
+      - {series: 'up{job="weir",instance="b"}', values: '1 0x30'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '1 stale'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '0 stale'}
+      - {series: 'up{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'up{job="weir-staging",instance="b"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="b"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="a"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+    promql_expr_test:
+      - expr: group by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{job="weir", alertname="WeirClusterDown"}', value: 1}
+  - name: the majority is down beside a healthy cluster
+    interval: 1m
+    input_series:
+      - {series: 'up{job="weir",instance="a"}', values: '1x30'}
+      - {series: 'up{job="weir",instance="b"}', values: '1 0x30'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '0x30'}
+      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '1 stale'}
+      - {series: 'up{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'up{job="weir-staging",instance="b"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="b"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="a"}', values: '0x30'}
+      - {series: 'weir_cluster_health_status{job="weir-staging",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+    promql_expr_test:
+      - expr: group by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{job="weir", alertname="WeirNoController"}', value: 1}
+          - {labels: '{job="weir", alertname="WeirScrapeFailed"}', value: 1}
+  - name: no job has a name that starts with weir
+    interval: 1m
+    input_series:
+      - {series: 'up{job="logs",instance="a"}', values: '1x30'}
+    promql_expr_test:
+      - expr: group by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="WeirTargetsMissing"}', value: 1}

@@ -1,36 +1,61 @@
-# Alerts for a Weir cluster. Each has a section in docs/runbook.md: what it means, what to look at, what to do.
+# Alerts for Weir clusters. Each has a section in docs/runbook.md: what it means, what to look at, what to do.
 #
-# In prometheus.yml:
+# Give each cluster a job of its own, with a name that starts with "weir". In prometheus.yml:
 #   rule_files: [alerts.yml]
 #   scrape_configs:
 #     - job_name: weir
 #       static_configs: [{targets: ["node-1:9403", "node-2:9403", "node-3:9403"]}]    # each node's metrics.address
 #
-# The cluster's own numbers are told by the active controller, all other nodes show 0: so the largest counts.
+# The cluster's metrics are the result of the health evaluation on the active controller (docs/health.md); other nodes show NaN.
+# The first four rules fire when that result is missing. WeirClusterUnhealthy and WeirClusterDegraded cover all findings that have no
+# rule of their own.
 groups:
   - name: weir
     rules:
+      - alert: WeirClusterDown
+        expr: max by (job) (up{job=~"weir.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node of {{ $labels.job }} can be scraped'
+          runbook: docs/runbook.md#weirclusterdown
+      - alert: WeirTargetsMissing
+        expr: >-
+          absent(up{job=~"weir.*"})
+          or (group by (job) (last_over_time(up{job=~"weir.*"}[1d])) unless group by (job) (up))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus has no targets for {{ or $labels.job "any job whose name starts with weir" }}'
+          runbook: docs/runbook.md#weirtargetsmissing
+      - alert: WeirNoController
+        expr: max by (job) (weir_controller_active_controllers) < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} has no active controller'
+          runbook: docs/runbook.md#weirnocontroller
+      - alert: WeirHealthUnknown
+        expr: max by (job) (weir_controller_active_controllers) == 1 unless on (job) (weir_cluster_health_status >= 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The controller of {{ $labels.job }} cannot evaluate its health'
+          runbook: docs/runbook.md#weirhealthunknown
       - alert: WeirPartitionsWithoutLeader
-        expr: max(weir_cluster_leaderless_partitions) > 0
+        expr: max by (job) (weir_cluster_leaderless_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'Partitions without a leader: {{ $value }}. Nothing is written or read there'
           runbook: docs/runbook.md#weirpartitionswithoutleader
       - alert: WeirWritesRefused
-        expr: max(weir_cluster_below_minimum_partitions) > 0
+        expr: max by (job) (weir_cluster_below_minimum_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'Partitions that take no writes: {{ $value }}. Too few replicas are in sync'
           runbook: docs/runbook.md#weirwritesrefused
-      - alert: WeirNoController
-        expr: sum(weir_controller_active_controllers) < 1
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: Nobody controls the cluster
-          runbook: docs/runbook.md#weirnocontroller
       - alert: WeirCommittedRecordsCut
         expr: increase(weir_partition_committed_cuts_total[1h]) > 0
         labels: {severity: critical}
@@ -38,79 +63,100 @@ groups:
           summary: '{{ $labels.instance }} gave up records that had been acknowledged'
           runbook: docs/runbook.md#weircommittedrecordscut
       - alert: WeirDiskFailed
-        expr: weir_storage_failed_directories > 0
+        expr: max by (job, node) (weir_cluster_findings{code="DISK_FAILED"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'A disk of {{ $labels.instance }} failed'
+          summary: 'A disk of node {{ $labels.node }} failed'
           runbook: docs/runbook.md#weirdiskfailed
+      - alert: WeirClusterUnhealthy
+        expr: max by (job, code, node) (weir_cluster_findings{severity="broken", code!~"PARTITIONS_OFFLINE|PARTITIONS_UNDER_MIN_ISR|DISK_FAILED"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} is unhealthy: {{ $labels.code }}'
+          runbook: docs/runbook.md#weirclusterunhealthy
+      - alert: WeirQuorumAtRisk
+        expr: max by (job) (weir_cluster_unavailable_voters > 0 and weir_cluster_spare_voters == 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The metadata quorum of {{ $labels.job }} cannot lose another voter'
+          runbook: docs/runbook.md#weirquorumatrisk
       - alert: WeirNodeAway
-        expr: max(weir_cluster_absent_nodes) > 0
+        expr: max by (job) (weir_cluster_absent_nodes) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Nodes that are not heard: {{ $value }}'
           runbook: docs/runbook.md#weirnodeaway
+      - alert: WeirScrapeFailed
+        expr: up{job=~"weir.*"} == 0 and on (job) (up == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot be scraped'
+          runbook: docs/runbook.md#weirscrapefailed
       - alert: WeirReplicasBehind
-        expr: max(weir_cluster_out_of_sync_partitions) > 0
+        expr: max by (job) (weir_cluster_out_of_sync_partitions) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: 'Partitions with a replica out of sync for half an hour: {{ $value }}'
           runbook: docs/runbook.md#weirreplicasbehind
       - alert: WeirReplicaAhead
-        expr: weir_partition_ahead_partitions > 0
+        expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_AHEAD"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has committed records that their leaders lack'
+          summary: 'Node {{ $labels.node }} has committed records that their leaders lack'
           runbook: docs/runbook.md#weirreplicaahead
       - alert: WeirDiskNearlyFull
-        expr: weir_storage_free_bytes / weir_storage_size_bytes < 0.1
+        expr: max by (job, node) (weir_cluster_findings{code="DISK_NEARLY_FULL"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'A disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} left'
+          summary: 'A disk of node {{ $labels.node }} is nearly full'
           runbook: docs/runbook.md#weirdisknearlyfull
       - alert: WeirDiskFullWithinADay
-        expr: predict_linear(weir_storage_free_bytes[6h], 24 * 3600) < 0
+        expr: predict_linear((weir_storage_free_bytes >= 0)[6h:1m], 24 * 3600) < 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: 'A disk of {{ $labels.instance }} is full within a day if it goes on like that'
           runbook: docs/runbook.md#weirdiskfullwithinaday
       - alert: WeirDiskHangs
-        expr: weir_node_work_oldest_seconds > 2
+        expr: max by (job, node) (weir_cluster_findings{code="NODE_STALLED"}) > 0
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: 'Work of {{ $labels.instance }} has waited {{ $value | humanizeDuration }} for a disk'
+          summary: 'Node {{ $labels.node }} has been waiting for a disk or a thread for seconds'
           runbook: docs/runbook.md#weirdiskhangs
       - alert: WeirRecordsDamaged
-        expr: weir_scrub_damaged_partitions > 0
+        expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_CORRUPT"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has damaged records that nobody could mend yet'
+          summary: 'Node {{ $labels.node }} has corrupt records that could not be repaired yet'
           runbook: docs/runbook.md#weirrecordsdamaged
       - alert: WeirGroupBehind
-        expr: max(weir_group_behind_seconds) > 600
-        for: 5m
+        expr: sum by (job) (weir_cluster_findings{code=~"GROUP_LAGGING|GROUP_WITHOUT_MEMBERS"}) > 0
+        for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'A consumer group is {{ $value | humanizeDuration }} behind'
+          summary: 'Consumer groups that lag or have no members: {{ $value }}'
           runbook: docs/runbook.md#weirgroupbehind
       - alert: WeirClockWrong
-        expr: weir_node_doubted_clocks > 0
+        expr: max by (job, node) (weir_cluster_findings{code="CLOCK_UNRELIABLE"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The clock of {{ $labels.instance }} cannot be right'
+          summary: 'The clock of node {{ $labels.node }} cannot be right'
           runbook: docs/runbook.md#weirclockwrong
       - alert: WeirGcOverloaded
-        expr: weir_node_gc_overloaded > 0
+        expr: max by (job, node) (weir_cluster_findings{code="GC_OVERLOADED"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} is stuck in garbage collection'
+          summary: 'Node {{ $labels.node }} is stuck in garbage collection'
           runbook: docs/runbook.md#weirgcoverloaded
       - alert: WeirConnectionsRefused
         expr: increase(weir_connection_refusals_total[5m]) > 0
@@ -118,3 +164,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has as many connections as it may, and refuses new ones'
           runbook: docs/runbook.md#weirconnectionsrefused
+      - alert: WeirClusterDegraded
+        expr: >-
+          max by (job, code, node) (weir_cluster_findings{severity="degraded",
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|GC_OVERLOADED"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} is degraded: {{ $labels.code }}'
+          runbook: docs/runbook.md#weirclusterdegraded

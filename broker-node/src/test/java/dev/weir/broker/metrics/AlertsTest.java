@@ -3,6 +3,8 @@ package dev.weir.broker.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.problem.core.HealthCode;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +43,30 @@ class AlertsTest {
                                 Arrays.stream(NodeMetric.values())
                                         .map(NodeMetric::prometheusName)
                                         .anyMatch(name.replaceFirst("_bucket$", "")::equals));
+    }
+
+    @Test
+    void everyAlertHasAPromtoolTest() throws IOException {
+        var directory = ROOT.resolve("packaging/prometheus");
+
+        assertThat(
+                        found(
+                                "- name: (Weir\\w+)",
+                                Files.readString(directory.resolve("alerts-test.yml"))))
+                .isEqualTo(
+                        found(
+                                "- alert: (\\w+)",
+                                Files.readString(directory.resolve("alerts.yml"))));
+    }
+
+    @Test
+    void alertsNameOnlyExistingHealthCodesAndAllCodesAreDocumented() throws IOException {
+        var codes = Arrays.stream(HealthCode.values()).map(HealthCode::name).toList();
+        var alerts = Files.readString(ROOT.resolve("packaging/prometheus/alerts.yml"));
+
+        assertThat(found("[\"|]([A-Z_]+)(?=[\"|])", alerts)).isNotEmpty().isSubsetOf(codes);
+        assertThat(found("(?m)^\\| `([A-Z_]+)` ", Files.readString(ROOT.resolve("docs/health.md"))))
+                .containsExactlyInAnyOrderElementsOf(codes);
     }
 
     @Test
