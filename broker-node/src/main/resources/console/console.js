@@ -1,7 +1,7 @@
 // The frame: which page is shown, keys, and what holds everywhere.
 import { html, render, useEffect, useState } from "./preact.js";
 import { live, useCall, useLive } from "./api.js";
-import { here, link, Time } from "./parts.js";
+import { here, link, StaleNotice, Time } from "./parts.js";
 import { exact, zone } from "./words.js";
 import { Find, Keys } from "./find.js";
 import { Overview } from "./overview.js";
@@ -96,7 +96,7 @@ function Console() {
   useKeys(open);
   const page = PAGES[at.page] || PAGES.overview, name = PAGES[at.page] ? at.page : "overview";
   const findings = health.data?.findings || [], toDo = findings.filter(each => each.needsPerson).length;
-  const subject = name === "overview" ? health.error ? "No answer" : toDo ? `${toDo} ${toDo === 1 ? "needs" : "need"} you` : findings.length ? "Mends itself" : "All is well" : at.values.name || page.title;
+  const subject = name === "overview" ? health.error ? "No answer" : toDo ? `${toDo} ${toDo === 1 ? "needs" : "need"} you` : findings.length ? "Mends itself" : health.data?.status === "HEALTH_STATUS_HEALTHY" ? "All is well" : "Health unknown" : at.values.name || page.title;
   useEffect(() => { document.title = `${toDo && name !== "overview" ? `(${toDo}) ` : ""}${subject} · ${location.hostname} · Weir`; }, [subject, toDo]);
   useEffect(() => { $("#main").focus({ preventScroll: true }); scrollTo(0, 0); }, [at.page, at.values.name]);
   const turnZone = () => { zone.isLocal = !zone.isLocal; store("times", zone.isLocal ? "local" : "utc"); dispatchEvent(new Event("paint")); paint(n => n + 1); };
@@ -108,7 +108,7 @@ function Console() {
       <${Menu} at=${page.under || name} findings=${findings}/>
       <${Foot} node=${health.data?.nodeId} onOpen=${open} onZone=${turnZone}/>
     </header>
-    <main id="main" tabindex="-1"><${page.shows} key=${name + (at.values.name || "")} values=${at.values} health=${health}/></main>
+    <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}<${page.shows} key=${name + (at.values.name || "")} values=${at.values} health=${health}/></main>
     ${dialog === "keys" && html`<${Keys} all=${keys(open)} isOn=${store("keys") !== "off"} onTurn=${isOn => store("keys", isOn ? "on" : "off")} onClose=${() => open()}/>`}
     ${dialog === "find" && html`<${Find} pages=${PAGES} onClose=${() => open()}/>`}`;
 }

@@ -12,8 +12,8 @@ export const GroupState = ({ of }) => {
   return html`<${State} is=${is}>${word}</>`;
 };
 
-// A group that has committed nothing has no known lag at all.
-const isLagUnknown = group => group.unknownLagPartitions > 0 && group.lastCommitMs === undefined;
+// A lag of zero in some partitions says nothing about those without a committed offset or a leader.
+const isLagUnknown = group => group.unknownLagPartitions > 0 && !Number(group.unread || 0);
 
 export function Groups({ values }) {
   const { q = "", kind = "", by = "", up, skip = "0" } = values;

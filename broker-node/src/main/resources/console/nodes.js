@@ -21,16 +21,18 @@ function Drain({ node, onClose }) {
     ${!isOut && !node.mayStop ? html`<p data-s="degraded">It may not be stopped then either: ${node.stopReason}.</p>` : ""}</>`;
 }
 
-function Quorum({ nodes }) {
+function Quorum({ health }) {
   const { data } = useCall("MetadataService/DescribeQuorum"), voters = data?.voters || [], end = Math.max(0, ...voters.map(each => Number(each.matchIndex || 0)), Number(data?.committedIndex || 0));
-  const isAway = id => nodes.some(each => each.nodeId === id && !each.serving), known = voters.every(each => each.matchIndex !== undefined);
-  return html`<section class="panel"><header><h2>Metadata quorum</h2> <small>${voters.length ? `${(voters.length >> 1) + 1} of ${several(voters.length, "voter")} must run` : ""}</small></header>
+  const margin = health.error ? undefined : health.data?.quorum;
+  const stateOf = id => !margin ? ["unknown", "unknown"] : (margin.unavailableVoters || []).includes(id) ? ["broken", "not in contact"] : ["well", id === data.leaderId ? "leads, controller" : "follows"];
+  const known = voters.every(each => each.matchIndex !== undefined);
+  return html`<section class="panel"><header><h2>Metadata quorum</h2> <small>${voters.length ? `${(voters.length >> 1) + 1} of ${several(voters.length, "voter")} must run${margin ? `, ${margin.spareVoters || 0} more may fail` : ""}` : ""}</small></header>
     <table><thead><tr><th>Voter</th><th>State</th><th class="opt">Address</th>${known ? html`<th class="n">Behind</th>` : ""}</tr></thead><tbody>${voters.map(each => html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th>
-      <td><${State} is=${isAway(each.nodeId) ? "broken" : "well"}>${isAway(each.nodeId) ? "not heard" : each.nodeId === data.leaderId ? "leads, controller" : "follows"}</></td><td class="opt">${each.address}</td>${known ? html`<td class="n">${count(Math.max(0, end - Number(each.matchIndex)))}</td>` : ""}</tr>`)}</tbody></table></section>`;
+      <td><${State} is=${stateOf(each.nodeId)[0]}>${stateOf(each.nodeId)[1]}</></td><td class="opt">${each.address}</td>${known ? html`<td class="n">${count(Math.max(0, end - Number(each.matchIndex)))}</td>` : ""}</tr>`)}</tbody></table></section>`;
 }
 
-export function Nodes() {
-  const { data, error, atMs, again } = useCall("SurveyService/DescribeNodes"), nodes = data?.nodes || [], serving = nodes.filter(each => each.serving).length, [draining, drain] = useState();
+export function Nodes({ health }) {
+  const { data, error, atMs, again } = useCall("SurveyService/DescribeNodes"), nodes = data?.nodes || [], serving = nodes.filter(each => each.serving && each.version).length, [draining, drain] = useState();
   const versions = [...new Set(nodes.map(each => each.version).filter(Boolean))];
   return html`
     <div class="head"><div><h1>${data ? `${several(serving, "node")} ${serving === 1 ? "serves" : "serve"}${serving < nodes.length ? `, ${nodes.length - serving} ${nodes.length - serving === 1 ? "does" : "do"} not` : ""}` : " "}</h1><p>${data ? advice(nodes) : " "}</p></div></div>
@@ -43,7 +45,7 @@ export function Nodes() {
     <section class="panel"><header><h2>Disks</h2></header><table><thead><tr><th>Node</th><th class="opt">Directory</th><th class="fill">Used</th><td></td></tr></thead>
       <tbody>${nodes.flatMap(each => (each.directories || []).map(at => { const total = Number(at.totalBytes || 0), free = Number(at.freeBytes || 0); return html`<tr key=${each.nodeId + at.path}><th scope="row">${each.nodeId}</th><td class="opt"><code>${at.path}</code></td>
         <td class="fill">${total ? html`<${Bar} share=${1 - free / total}/>` : ""}</td><td class="n"><${Used} total=${total} free=${free}/></td></tr>`; }))}</tbody></table></section>
-    <div class="cols half"><${Quorum} nodes=${nodes}/>
+    <div class="cols half"><${Quorum} health=${health}/>
       <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "all the same" : versions.length ? "not all the same" : ""}</small></header>
         <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${listed(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
     ${draining && html`<${Drain} node=${draining} onClose=${() => { drain(); again(); }}/>`}`;

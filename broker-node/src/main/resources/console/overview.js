@@ -53,7 +53,7 @@ export function Overview({ health }) {
   const nodes = useCall("SurveyService/DescribeNodes", {}, 15000), changes = useCall("SurveyService/ListChanges", { max: 50 }, 30000);
   const { data, error, atMs } = health, all = nodes.data?.nodes;
   return html`
-    <div class="head"><div><h1>${data ? data.title : error ? "The node does not say how the cluster is" : " "}</h1><p>${data?.detail || " "}</p></div></div>
+    <div class="head"><div><h1>${error ? "The cluster's health is unknown" : data ? data.title : " "}</h1><p>${!error && data?.detail || " "}</p></div></div>
     <${Trouble} of=${error} atMs=${atMs}/>
     <${ClusterFindings} all=${data?.findings}/>
     <div class="cols">

@@ -50,6 +50,13 @@ export const Trouble = ({ of, atMs }) => !of ? "" : html`
     <div><h2>${of.message[0].toUpperCase() + of.message.slice(1)}</h2><p>${atMs ? html`What you see is as it was at <${Time} ms=${atMs} as=${exact}/>.` : "The page asks again by itself."}</p></div>
   </li></ol></section>`;
 
+// Whether the node that serves this page cannot confirm that its metadata is current.
+export const isStale = health => !!health.data && (!health.data.quorum || health.data.status === "HEALTH_STATUS_UNKNOWN");
+export const StaleNotice = ({ health }) => !isStale(health) ? "" : html`
+  <section class="panel" role="alert"><ol class="find"><li data-s="unknown">
+    <div><h2>This page may be out of date</h2><p>${health.data.title} See the <a href=${link("overview")}>overview</a>.</p></div>
+  </li></ol></section>`;
+
 // Grey bars in the table's own shape, after a moment.
 export function Waiting({ columns, rows = 3 }) {
   const [isShown, setShown] = useState(false);
