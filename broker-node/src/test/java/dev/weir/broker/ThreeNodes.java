@@ -144,7 +144,12 @@ public final class ThreeNodes implements AutoCloseable {
 
     /// Starts one more node, a broker outside of the quorum, and waits until it is ready.
     public void startOutside(int id, Path directory) {
-        var settings = new LinkedHashMap<String, String>();
+        startOutside(id, directory, Map.of());
+    }
+
+    /// The same, with additional configuration.
+    public void startOutside(int id, Path directory, Map<String, String> additional) {
+        var settings = new LinkedHashMap<>(additional);
         var voters = configs.values();
         settings.put("cluster.id", voters.iterator().next().clusterId().toString());
         settings.put("node.id", String.valueOf(id));

@@ -122,6 +122,20 @@ class HealthCommandTest {
     }
 
     @Test
+    @Tag("long")
+    void nodeThatOthersCannotReachReportsItsOwnAddress(@TempDir Path directory) {
+        try (var cluster = ThreeNodes.start(directory, Map.of())) {
+            cluster.startOutside(
+                    4, directory, Map.of("internal.advertised.address", "127.0.0.1:1"));
+
+            awaitHealth(
+                    cluster.node(4).port(),
+                    "\"ready\":false",
+                    "Node 4 does not answer nodes 1 and 2 and 3 at 127.0.0.1:1");
+        }
+    }
+
+    @Test
     void statusIsUnknownIfNoNodeListens() {
         var result = run(1, "cluster", "health", "--wait", "--timeout", "0", "--output", "json");
 

@@ -144,8 +144,9 @@ public final class PeerMonitor {
             probe.firstFailureMs = OptionalLong.empty();
             probe.dueMs = startMs + PERIOD_MS;
         } else {
+            // One failure has no duration: this node may have been paused during the probe.
+            probe.lastFailureMs = probe.firstFailureMs.isEmpty() ? startMs : StreamTimers.nowMs();
             probe.firstFailureMs = OptionalLong.of(probe.firstFailureMs.orElse(startMs));
-            probe.lastFailureMs = StreamTimers.nowMs();
             probe.dueMs = startMs;
         }
     }

@@ -34,6 +34,14 @@ public record PartitionFacts(
         return state().leader().isPresent();
     }
 
+    /// Returns the internal address of the leader, for messages. There must be a leader.
+    String leaderAddress() {
+        return image.brokers()
+                .broker(state().leader().orElseThrow())
+                .map(broker -> broker.registration().internalEndpoint().toString())
+                .orElse("an unknown address");
+    }
+
     /// Nodes of the replicas that are not in sync, ascending.
     List<Integer> outOfSync() {
         return state().replicas().stream()

@@ -48,7 +48,7 @@ public final class PartitionFindings {
         int leader = facts.state().leader().orElseThrow();
         switch (facts.leader()) {
             case LeaderWord.Unheard(var why) -> {
-                findings.add(silent(leader, why));
+                findings.add(silent(leader, facts.leaderAddress(), why));
                 if (facts.isBelowMinimum()) {
                     findings.add(notEnoughReplicas(facts));
                 }
@@ -93,7 +93,7 @@ public final class PartitionFindings {
                 .commanding("weir cluster quorum");
     }
 
-    private static Finding silent(int leader, String why) {
+    private static Finding silent(int leader, String address, String why) {
         return Finding.of(
                         FindingCode.LEADER_SILENT,
                         List.of(leader),
@@ -101,7 +101,9 @@ public final class PartitionFindings {
                 .advising(
                         "look whether node "
                                 + leader
-                                + " runs, at its log and at its network; another replica in sync"
+                                + " runs and can be reached at "
+                                + address
+                                + ", and at its log; another replica in sync"
                                 + " leads as soon as a controller misses it");
     }
 

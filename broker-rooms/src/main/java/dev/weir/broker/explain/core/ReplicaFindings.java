@@ -129,8 +129,13 @@ final class ReplicaFindings {
                             node,
                             "runs, but does not follow node "
                                     + facts.state().leader().orElseThrow()
-                                    + ": it does not reach it, or cannot use its copy")
-                    .advising("the log of node " + node + " says which")
+                                    + ": it does not reach it at "
+                                    + facts.leaderAddress()
+                                    + ", or cannot use its copy")
+                    .advising(
+                            "check that other nodes can connect to this address of the leader;"
+                                    + " otherwise see the log of node "
+                                    + node)
                     .measuring(Measure.DURATION_MS, replica.behindMs());
         }
         var end = replica.end(report.durability());

@@ -20,7 +20,7 @@ import java.util.TreeSet;
 /// the nodes that suffer from it.
 final class AddressFindings {
 
-    /// Longer than the timeout of one probe, so that at least two have failed.
+    /// Probes must have failed for this long, so that a restart or a lost packet is no finding.
     private static final long UNREACHABLE_MS = 2_500;
 
     private AddressFindings() {}

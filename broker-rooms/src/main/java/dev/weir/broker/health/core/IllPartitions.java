@@ -173,8 +173,7 @@ record IllPartitions(
                         title,
                         Words.sentence(
                                 Words.nodes(behind)
-                                        + (behind.size() == 1 ? " catches up" : " catch up")
-                                        + "; writes go on"))
+                                        + (behind.size() == 1 ? " catches up" : " catch up")))
                 .mendingItself()
                 .commanding(example.explain())
                 .since(kind.sinceMs);

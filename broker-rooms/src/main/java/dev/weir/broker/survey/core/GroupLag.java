@@ -5,6 +5,7 @@ import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.survey.core.NodeReport.GroupReport;
 import dev.weir.broker.survey.core.NodeReport.LedPartition;
 import dev.weir.metadata.name.TopicPartition;
+import dev.weir.replica.core.LogBounds;
 
 import org.jspecify.annotations.Nullable;
 
@@ -106,7 +107,7 @@ public record GroupLag(
             return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0);
         }
         long next = firstUnread(offset.offset(), led);
-        long unread = Math.max(0, led.endOffset() - next);
+        long unread = new LogBounds(led.startOffset(), led.endOffset()).lag(offset.offset());
         var time = unread == 0 ? null : oldestUnread.get(new Place(id, next));
         long behindMs = time == null ? 0 : Math.max(1, nowMs - time);
         return new PartitionLag(id, owner, committed, OptionalLong.of(unread), behindMs);

@@ -70,7 +70,8 @@ public record NodeDiagnostics(
 
     /// An address of another node at which all recent probes failed.
     ///
-    /// @param durationMs from the start of the first failed probe to the end of the latest
+    /// @param durationMs from the start of the first failed probe to the end of the latest; 0 after
+    ///   only one
     public record UnreachablePeer(int nodeId, Listener listener, long durationMs) {}
 
     /// Which of a node's addresses is probed.

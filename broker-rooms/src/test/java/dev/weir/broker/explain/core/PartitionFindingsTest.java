@@ -331,7 +331,7 @@ class PartitionFindingsTest {
         scene.hasNoSession(3, 12_000);
 
         assertThat(only().code()).isEqualTo(FindingCode.REPLICA_WITHOUT_SESSION);
-        assertThat(only().cause()).contains("does not follow node 1");
+        assertThat(only().cause()).contains("does not follow node 1", "127.0.0.1:9501");
     }
 
     @Test
