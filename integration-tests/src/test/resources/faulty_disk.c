@@ -5,7 +5,8 @@
 //
 //   byte 0      '1' while the fault is there
 //   byte 1..    CALLS FAULT TIMES PATTERN, ended by a zero: for example
-//               "fdatasync,fsync EIO 1 *.log". FAULT is an errno, SHORT or HANG; TIMES 0 is always;
+//               "fdatasync,fsync EIO 1 *.log". FAULT is an errno, SHORT, HANG or SLOW
+//               (each call takes 0.7 s, one at a time); TIMES 0 is always;
 //               PATTERN is for the whole path, and its * matches slashes too
 //   byte 4088   how many calls met the fault, 8 bytes in the machine's order
 #define _GNU_SOURCE
@@ -14,18 +15,22 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 #define PAGE 4096
 #define HITS_AT 4088
 #define SHORT_WRITE (-1)
 #define HANG (-2)
+#define SLOW (-700)
+#define SLOW_US 700000
 
 static char *control;
 
@@ -51,8 +56,23 @@ static int number_of(const char *fault) {
     if (strcmp(fault, "EMFILE") == 0) return EMFILE;
     if (strcmp(fault, "SHORT") == 0) return SHORT_WRITE;
     if (strcmp(fault, "HANG") == 0) return HANG;
+    if (strcmp(fault, "SLOW") == 0) return SLOW;
     fprintf(stderr, "faulty_disk: no fault %s\n", fault);
     _exit(99);
+}
+
+// Waits like a call to a disk that serves one call at a time, in order of arrival.
+static void wait_for_slow_disk(void) {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static long long free_at_us;
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    long long now_us = now.tv_sec * 1000000LL + now.tv_nsec / 1000;
+    pthread_mutex_lock(&lock);
+    long long end_us = free_at_us = (free_at_us > now_us ? free_at_us : now_us) + SLOW_US;
+    pthread_mutex_unlock(&lock);
+    struct timespec end = {end_us / 1000000, end_us % 1000000 * 1000};
+    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) == EINTR) continue;
 }
 
 // Whether a call is to fail: 0 or what with. One that hangs comes back when the fault is over.
@@ -74,6 +94,10 @@ static int fault(const char *call, const char *path) {
         return 0;
     }
     int what = number_of(name);
+    if (what == SLOW) {
+        wait_for_slow_disk();
+        return 0;
+    }
     if (what != HANG) return what;
     while (is_armed()) usleep(1000);
     return 0;

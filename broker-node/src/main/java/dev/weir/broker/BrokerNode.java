@@ -35,6 +35,7 @@ import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
@@ -89,6 +90,7 @@ public final class BrokerNode implements AutoCloseable {
     private final StopOrder parts = new StopOrder();
     private final NodeServices.Budgets budgets;
 
+    private @Nullable EventLoops eventLoops;
     private @Nullable GrpcServer server;
     private @Nullable NodeServices services;
     private @Nullable ClusterMembership membership;
@@ -151,6 +153,11 @@ public final class BrokerNode implements AutoCloseable {
         return required(server).port();
     }
 
+    /// Returns the event loops, for tests that block them.
+    EventLoops eventLoops() {
+        return required(eventLoops);
+    }
+
     /// All meters in Prometheus' text format.
     public String scrapeMetrics() {
         return metrics.scrape();
@@ -193,13 +200,18 @@ public final class BrokerNode implements AutoCloseable {
         parts.add(Part.DATA, data::close);
         data.observeFlushes(metrics::flushed);
         var loops = EventLoops.start(config.workerThreads());
+        eventLoops = loops;
         parts.add(Part.EVENT_LOOPS, loops::close);
         var metadata = metadata(loops);
         var source = metadata.source();
         // Appends are written by both: on a disk that hangs they stand still first.
+        var pauses = PauseDetector.instance();
         var workAge =
                 new WorkAge(
-                        loops.eachWorker(), data.workers(), data::oldestFlushMs, System::nanoTime);
+                        loops.eachWorker(),
+                        data.workers(),
+                        () -> pauses.withoutPauses(data.oldestFlushMs()),
+                        () -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()));
         metadata.watchWork(workAge, workAge::deafMs);
         var loop = loops.workers().next();
         var replication = replication(data, links, metadata.channels(), loop);
@@ -214,7 +226,7 @@ public final class BrokerNode implements AutoCloseable {
         parts.add(Part.PROCESS_WATCH, source.subscribe(watch)::close);
         var internal = internalServices(metadata, services, replication);
         internal.add(identity(data, metadata));
-        listen(loops, internal, services, source);
+        listen(loops, internal, services, source, workAge);
         membership = join(data, metadata, workAge, requests);
         var _ = membership.live().thenRun(this::ready);
     }
@@ -223,11 +235,12 @@ public final class BrokerNode implements AutoCloseable {
             EventLoops loops,
             List<ServerServiceDefinition> forNodes,
             NodeServices forClients,
-            MetadataSource source) {
+            MetadataSource source,
+            WorkAge workAge) {
         var listeners = new NodeListeners(config, loops, state, metrics);
         parts.add(Part.INTERNAL_LISTENER, listeners.forNodes(forNodes, forClients)::close);
         listeners
-                .forScrapes()
+                .forScrapes(workAge::areEventLoopsStalled)
                 .ifPresent(endpoint -> parts.add(Part.METRICS_ENDPOINT, endpoint::close));
         listeners
                 .forBrowsers(forClients, source)

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// Opens the ports of a node; a port that cannot be opened is a [BrokerStartException] that names
 /// its key.
@@ -81,7 +82,9 @@ record NodeListeners(BrokerConfig config, EventLoops loops, NodeState state, Nod
     }
 
     /// For who scrapes; empty if the configuration names no address.
-    Optional<MetricsEndpoint> forScrapes() {
+    ///
+    /// @param isStalled whether the node cannot serve requests although it has started
+    Optional<MetricsEndpoint> forScrapes(BooleanSupplier isStalled) {
         var address = config.metricsAddress();
         if (address == null) {
             return Optional.empty();
@@ -92,7 +95,9 @@ record NodeListeners(BrokerConfig config, EventLoops loops, NodeState state, Nod
                     new MetricsEndpoint(
                             address.toSocketAddress(),
                             metrics,
-                            () -> state.stage() == NodeState.Stage.READY,
+                            () ->
+                                    state.stage() == NodeState.Stage.READY
+                                            && !isStalled.getAsBoolean(),
                             NodeConsole.visitors(config, address)::metricsRefusal));
         } catch (UncheckedIOException e) {
             throw StartErrors.cannotListen("metrics.address", address, e);

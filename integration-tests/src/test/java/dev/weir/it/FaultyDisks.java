@@ -27,7 +27,8 @@ final class FaultyDisks implements Cluster.Place {
     /// What goes wrong.
     ///
     /// @param calls names of calls, with commas between; `write` is every call that writes
-    /// @param error an errno by its name, `SHORT` for writes that write half, `HANG`
+    /// @param error an errno by its name, `SHORT` for writes that write half, `HANG`, or `SLOW` for
+    ///   0.7 s per call, one call at a time
     /// @param times how often; 0 for always
     /// @param files a pattern for whole paths, whose `*` matches slashes too
     record Fault(String calls, String error, int times, String files) {}

@@ -21,6 +21,7 @@ class ArchitectureTest {
     private static final String IMAGE = "dev.weir.metadata.image";
     private static final String CONFIG = "dev.weir.metadata.config";
     private static final String CORE = "dev.weir.metadata.controller.core";
+    private static final String TIMING_CORE = "dev.weir.metadata.timing.core";
     private static final String WIRE = "dev.weir.metadata.controller.wire";
     private static final String LOG = "dev.weir.metadata.log";
     private static final String IDENTITY = "dev.weir.metadata.identity";
@@ -152,10 +153,11 @@ class ArchitectureTest {
 
     @Test
     void theControllersCoreIsPure() {
-        onlyKnows(CORE, RECORDS, CODEC, IMAGE, CONFIG, "org.pcollections");
+        onlyKnows(TIMING_CORE);
+        onlyKnows(CORE, RECORDS, CODEC, IMAGE, CONFIG, TIMING_CORE, "org.pcollections");
         noClasses()
                 .that()
-                .resideInAPackage(CORE)
+                .resideInAnyPackage(CORE, TIMING_CORE)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..")

@@ -11,6 +11,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.log.PartitionId;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.Subscription;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -252,7 +253,8 @@ public final class GroupCoordinators implements AutoCloseable {
 
     private GroupTime now() {
         return new GroupTime(
-                TimeUnit.NANOSECONDS.toMillis(System.nanoTime()),
+                // Members cannot be heard while this process is paused.
+                PauseDetector.instance().runningMs(),
                 System.currentTimeMillis(),
                 mayExpire.getAsBoolean());
     }

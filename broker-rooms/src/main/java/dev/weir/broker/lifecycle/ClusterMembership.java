@@ -242,7 +242,7 @@ public final class ClusterMembership implements AutoCloseable {
             if (status.fault().isPresent()) {
                 now.put(named(status), reported(status.fault().get()));
             } else if (hangs && status.durableEndOffset() < status.logEndOffset()) {
-                now.put(named(status), ReplicaFault.FULL);
+                now.put(named(status), ReplicaFault.SLOW);
             }
         }
         if (!now.equals(faults)) {

@@ -21,6 +21,9 @@ public final class WorkAge implements LongSupplier {
     /// Whoever asks more often does not wake the pools each time.
     private static final long PAUSE_NS = 200_000_000;
 
+    /// An event loop that has been blocked for longer is stalled, not just busy.
+    private static final long STALLED_MS = 5_000;
+
     private final List<Probe> connections;
     private final Probe workers;
     private final LongSupplier oldestFlushMs;
@@ -38,7 +41,7 @@ public final class WorkAge implements LongSupplier {
     /// @param connections each serves some connections, and runs partitions' turns too
     /// @param workers run the other turns
     /// @param oldestFlushMs age of the oldest flush under way, 0 if there is none
-    /// @param nanoTime monotonic time in nanoseconds
+    /// @param nanoTime monotonic time in nanoseconds, without the pauses of this process
     public WorkAge(
             List<? extends Executor> connections,
             Executor workers,
@@ -65,6 +68,12 @@ public final class WorkAge implements LongSupplier {
             oldestMs = Math.max(oldestMs, ageMs(probe));
         }
         return oldestMs;
+    }
+
+    /// Returns whether an event loop has been blocked for so long that the node should get no
+    /// traffic.
+    public boolean areEventLoopsStalled() {
+        return deafMs() > STALLED_MS;
     }
 
     private long ageMs(Probe probe) {

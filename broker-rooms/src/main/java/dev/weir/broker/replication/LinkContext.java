@@ -3,6 +3,7 @@ package dev.weir.broker.replication;
 
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.LinkMeters;
+import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.Lane;
 
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// @param budgets bytes of pushes that have come and are not written yet, for each lane
 /// @param meters counts
 /// @param gates those who wait until they may push, by peer
+/// @param silenceTimeouts decides when a silent stream is closed
 /// @param closed set once the node stops: nobody is told of ends any more
 record LinkContext(
         UUID clusterId,
@@ -28,6 +30,7 @@ record LinkContext(
         Map<Lane, MemoryBudget> budgets,
         LinkMeters meters,
         Map<LinkStream.Peer, Gate> gates,
+        SilenceTimeouts silenceTimeouts,
         AtomicBoolean closed) {
 
     LinkContext(
@@ -43,6 +46,9 @@ record LinkContext(
                 budgets,
                 meters,
                 new ConcurrentHashMap<>(),
+                new SilenceTimeouts(
+                        PauseDetector.instance()::timeoutExtensionMs,
+                        PauseDetector.instance()::runningMs),
                 new AtomicBoolean());
     }
 

@@ -22,10 +22,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// One stream with another node, seen from either side, from its first byte to its end.
 ///
 /// It ends once, for whatever reason, and then tells every partition that used it. A peer that says
-/// nothing for [#SILENT_TICKS_MAX] ticks is taken for dead; ticks that this process slept through
-/// count once, and those in which it did not listen do not count. Bytes of an incomplete frame are
-/// a sign of life. When a follower spends a whole tick receiving one frame, the partitions on both
-/// sides are notified, because their own timeouts would otherwise expire behind that frame.
+/// nothing for [#SILENT_TICKS_MAX] ticks, or more by [SilenceTimeouts], is taken for dead; ticks
+/// that this process slept through count once, and those in which it did not listen do not count.
+/// Bytes of an incomplete frame are a sign of life. When a follower spends a whole tick receiving
+/// one frame, the partitions on both sides are notified, because their own timeouts would otherwise
+/// expire behind that frame.
 ///
 /// **Threading:** inbound frames come one at a time; everything else on any thread.
 final class LinkStream implements FrameOutbox.Owner {
@@ -257,8 +258,9 @@ final class LinkStream implements FrameOutbox.Owner {
                 outbox.reportReceiving();
                 notifySlowTransfer();
             }
-        } else if (++silentTicks >= SILENT_TICKS_MAX) {
-            end("silence for " + SILENT_TICKS_MAX * TICK_MS + " ms", null);
+        } else if (context.silenceTimeouts()
+                .expires(peer, isAgreed(), (long) ++silentTicks * TICK_MS)) {
+            end("silence for " + silentTicks * TICK_MS + " ms", null);
             return;
         }
         if (users.size() > USERS_MAX) {

@@ -77,6 +77,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     private volatile Set<Integer> successors = Set.of();
     private volatile IdentityProbe identityProbe;
     private volatile boolean isActive;
+    private volatile long toleratedWorkMs;
     private volatile boolean isStopped;
 
     /// Whether the log's entries concern the controller: between a "ready" and a "lost".
@@ -136,6 +137,12 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
         return isActive ? successors : Set.of();
     }
 
+    /// Returns how long this node's work may wait before the node is slow compared with the other
+    /// brokers, as of the last tick. It is 0 if the others are fast or unknown.
+    public long toleratedWorkMs() {
+        return toleratedWorkMs;
+    }
+
     /// Whether this node's controller decides.
     public boolean isActive() {
         return isActive;
@@ -158,6 +165,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
         mailbox.add(
                 () -> {
                     sessions.follows();
+                    toleratedWorkMs = 0;
                     successors = Set.of();
                     on(new ControllerEvent.LostLeadership());
                 });
@@ -261,6 +269,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
                         sessions.catchUp();
                         on(new ControllerEvent.Tick());
                         successors = controller.successorsOf(nodeId);
+                        toleratedWorkMs = controller.toleratedWorkMs(nodeId);
                     }
                     nextTickNs = nowNs + TimeUnit.MILLISECONDS.toNanos(tickMs);
                 }

@@ -76,7 +76,9 @@ final class LostLeader {
                         .filter(id -> id.compareTo(log.peerId().toString()) < 0)
                         .count();
         if (turn > 0) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(turn * TURN_MS));
+            // The voter before this one must flush its new term before it can ask for votes.
+            long turnMs = TURN_MS + log.timeouts().electionExtensionMs() / 2;
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(turn * turnMs));
         }
         if (log.follows(leader) && log.standInsteadOf(leader)) {
             LOG.info("the process of leader {} is gone: this voter stands for election", leader);

@@ -246,7 +246,7 @@ public final class MetadataQuorum implements AutoCloseable {
     /// @param deafMs how long the threads that bring heartbeats have been standing still; asked by
     ///   the controller's
     public void watchWork(LongSupplier workAgeMs, LongSupplier deafMs) {
-        watch.countOn(workAgeMs);
+        watch.countOn(workAgeMs, controller::toleratedWorkMs);
         watch.handOverTo(controller::successors);
         controller.hearsLate(deafMs);
     }

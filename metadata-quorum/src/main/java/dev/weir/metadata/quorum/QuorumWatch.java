@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.timing.PauseDetector;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +48,9 @@ final class QuorumWatch implements AutoCloseable {
     /// Owned by the check of the leader.
     private final StalledLeader stall = new StalledLeader();
 
+    private final PauseDetector pauses = PauseDetector.instance();
     private volatile LongSupplier workAgeMs = () -> 0;
+    private volatile LongSupplier toleratedWorkMs = () -> 0;
 
     private volatile Supplier<Set<Integer>> successors = Set::of;
 
@@ -77,8 +80,11 @@ final class QuorumWatch implements AutoCloseable {
     }
 
     /// How long the node's oldest work beside the quorum's has been waiting. Called by one thread.
-    void countOn(LongSupplier newWorkAgeMs) {
+    ///
+    /// @param newToleratedWorkMs the age that is normal, judging by the other nodes
+    void countOn(LongSupplier newWorkAgeMs, LongSupplier newToleratedWorkMs) {
         workAgeMs = newWorkAgeMs;
+        toleratedWorkMs = newToleratedWorkMs;
     }
 
     /// Sets the source of the node ids that should replace this node as the leader.
@@ -91,14 +97,16 @@ final class QuorumWatch implements AutoCloseable {
         threads.scheduleWithFixedDelay(() -> guarded(work), ms, ms, TimeUnit.MILLISECONDS);
     }
 
-    /// Often while this node leads, and else just to notice when it does.
+    /// Often while this node leads or knows no leader, and else just to notice when it does.
     private void lookAtLeader() {
         guarded(this::checkLeader);
         try {
             var _ =
                     leaderTimer.schedule(
                             this::lookAtLeader,
-                            stall.isWatching() ? CHECK_LEADER_MS : CHECK_MS,
+                            stall.isWatching() || log.leaderHint().isEmpty()
+                                    ? CHECK_LEADER_MS
+                                    : CHECK_MS,
                             TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
             // The watch is over.
@@ -134,13 +142,20 @@ final class QuorumWatch implements AutoCloseable {
 
     private void checkLeader() {
         try {
-            var nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-            if (log.isStalled(stall, workAgeMs, nowMs)) {
+            long nowMs = pauses.runningMs();
+            long ageMs = workAgeMs.getAsLong();
+            log.timeouts().update(ageMs);
+            long toleratedMs =
+                    Math.max(
+                            toleratedWorkMs.getAsLong(),
+                            StalledLeader.PATIENCE_MS + pauses.timeoutExtensionMs());
+            if (log.isStalled(stall, ageMs, toleratedMs, nowMs)) {
+                // Act before logging: a blocked log may be the cause of the stall.
+                log.giveWay();
                 LOG.warn(
                         "this node is the controller and does not get done with its work: it makes"
                             + " way for another one; does its disk hang, or are the other voters"
                             + " away?");
-                log.giveWay();
             } else if (nowMs >= handOverAtMs && !successors.get().isEmpty()) {
                 handOverAtMs = nowMs + HAND_OVER_RETRY_MS;
                 log.relieveLeader(successors.get());

@@ -35,6 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
@@ -42,10 +43,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 
 /// The metadata log on Apache Ratis: one Raft server with one group, whose id is the cluster's.
 ///
@@ -61,6 +62,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     private final RaftServer.Division division;
     private final BatchStateMachine stateMachine;
     private final RaftGroupId groupId;
+    private final AdaptiveTimeouts timeouts;
 
     /// One client and rising call ids: the library's retry cache never takes two batches for one.
     private final ClientId clientId = ClientId.randomId();
@@ -74,6 +76,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             throws IOException {
         this.server = server;
         this.division = server.getDivision(groupId);
+        this.timeouts = AdaptiveTimeouts.install(division);
         this.stateMachine = stateMachine;
         this.groupId = groupId;
         this.port = port;
@@ -112,7 +115,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                             .setParameters(parameters(services))
                             .build();
             server.start();
-            PauseMonitor.end(server);
+
             var log = new RatisMetadataLog(server, stateMachine, groupId, port);
             var lostLeader = new LostLeader(log, new RepeatedProbe(new TcpBrokerProbe()));
             services.onLinkBroken(lostLeader::linkBroken);
@@ -155,6 +158,10 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     boolean isLeader() {
         return division.getInfo().isLeader();
+    }
+
+    AdaptiveTimeouts timeouts() {
+        return timeouts;
     }
 
     RaftPeerId peerId() {
@@ -307,15 +314,25 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// there is anybody to make way for.
     ///
     /// @param workAgeMs how long the node's oldest other work has been waiting
-    boolean isStalled(StalledLeader stall, LongSupplier workAgeMs, long nowMs) {
+    /// @param toleratedMs see [StalledLeader.Sample]
+    boolean isStalled(StalledLeader stall, long workAgeMs, long toleratedMs, long nowMs) {
         var info = division.getInfo();
         if (!info.isLeader() || isAlone()) {
-            return stall.isStalled(false, 0, 0, 0, nowMs);
+            stall.follows();
+            return false;
         }
         var log = division.getRaftLog();
         var lastIndex = lastIndex();
         var doneIndex = Math.min(log.getFlushIndex(), info.getLastAppliedIndex());
-        return stall.isStalled(true, doneIndex, lastIndex, workAgeMs.getAsLong(), nowMs);
+        long[] matchIndices = info.getFollowerMatchIndices();
+        long flushedIndex =
+                Math.max(
+                        log.getFlushIndex(),
+                        matchIndices == null ? -1 : Arrays.stream(matchIndices).max().orElse(-1));
+        return stall.isStalled(
+                new StalledLeader.Sample(
+                        doneIndex, flushedIndex, lastIndex, workAgeMs, toleratedMs),
+                nowMs);
     }
 
     /// Last index in this node's log, inclusive; -1 if it is empty and there is no snapshot.
@@ -405,11 +422,17 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     private boolean asksToStand(RaftPeerId peerId, TermIndex committed) {
         try {
-            return server.getServerRpc()
-                    .startLeaderElection(standRequest(server.getId(), peerId, committed))
+            var request = standRequest(server.getId(), peerId, committed);
+            // The RPC's own deadline is too long to wait for a voter that hangs.
+            var reply = new FutureTask<>(() -> server.getServerRpc().startLeaderElection(request));
+            var _ = Thread.ofVirtual().name("weir-start-election").start(reply);
+            return reply.get(timeouts.maxRpcTimeoutMs(), TimeUnit.MILLISECONDS)
                     .getServerReply()
                     .getSuccess();
-        } catch (IOException | RuntimeException e) {
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        } catch (ExecutionException | TimeoutException e) {
             LOG.info("voter {} does not stand for election: {}", peerId, e.toString());
             return false;
         }

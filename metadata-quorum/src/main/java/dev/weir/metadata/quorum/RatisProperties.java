@@ -49,6 +49,8 @@ final class RatisProperties {
         // Alone there is nobody to wait for.
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ms(isAlone ? 20 : 200));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ms(isAlone ? 40 : 400));
+        // A vote is flushed before it is sent. The default of 3 s would undercut AdaptiveTimeouts.
+        RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ms(20_000));
         // How long a voter that is to be added may be silent.
         RaftServerConfigKeys.setStagingTimeout(properties, ms(3_000));
         // By default a leader that lost its majority does not stand again for 10 s.

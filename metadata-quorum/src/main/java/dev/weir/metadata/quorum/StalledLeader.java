@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.metadata.timing.core.RecentMaximum;
+
 /// Finds a leader that takes entries and does not get done with them, whenever that is. Nobody
 /// would decide anything for as long as it lasts; a leader that steps down makes way for one that
 /// can.
@@ -15,6 +17,9 @@ package dev.weir.metadata.quorum;
 ///
 /// Where nothing is to be decided, a disk that hangs is not noticed by an entry. So the node's
 /// other work counts too: who cannot get done with its own flushes is no controller for the others.
+///
+/// Delays are compared with those of the other nodes, because an election does not help where all
+/// are slow (ADR 0028).
 ///
 /// **Threading:** one thread.
 final class StalledLeader {
@@ -32,6 +37,9 @@ final class StalledLeader {
     /// Before that a leadership is not given up for the node's other work.
     static final long SETTLED_MS = 10_000;
 
+    /// A leader is stalled only if it takes this many times as long as the fastest voter.
+    static final int SLOW_FACTOR = 4;
+
     private static final long NEVER = Long.MIN_VALUE;
 
     private long patienceMs = PATIENCE_MS;
@@ -39,38 +47,60 @@ final class StalledLeader {
     private long waitsSinceMs = NEVER;
     private long doneThen;
 
-    /// @param leads whether this node leads
-    /// @param doneIndex up to which this node has entries on its disk and applied, inclusive
-    /// @param lastIndex of the log here, inclusive
-    /// @param workAgeMs how long this node's oldest other work has been waiting. It counts in a
-    ///   leadership of some age only, so that it does not go round where disks are slow everywhere
-    /// @param nowMs monotonic
-    /// @return whether to step down
-    boolean isStalled(boolean leads, long doneIndex, long lastIndex, long workAgeMs, long nowMs) {
-        if (!leads) {
-            leadsSinceMs = NEVER;
-            waitsSinceMs = NEVER;
-            return false;
-        }
+    /// Whether some voter has flushed the entry after `doneThen`.
+    private boolean isFlushed;
+
+    /// How long the fastest voter took for recent entries.
+    private final RecentMaximum fastestFlush = new RecentMaximum();
+
+    /// The state of the leader at one moment. Indices are inclusive.
+    ///
+    /// @param doneIndex up to which this node has entries on its disk and applied
+    /// @param flushedIndex up to which at least one voter has entries on its disk
+    /// @param lastIndex the end of the log on this node
+    /// @param workAgeMs how long this node's oldest other work has been waiting. It counts only
+    ///   after [#SETTLED_MS], when the other nodes have reported theirs
+    /// @param toleratedMs the delay that is normal in the cluster at present
+    record Sample(
+            long doneIndex, long flushedIndex, long lastIndex, long workAgeMs, long toleratedMs) {}
+
+    /// Records that this node is not the leader, or that no other voter could replace it.
+    void follows() {
+        leadsSinceMs = NEVER;
+        waitsSinceMs = NEVER;
+    }
+
+    /// Returns whether this node, which is the leader, should step down.
+    ///
+    /// @param nowMs monotonic, and without the pauses of this process
+    boolean isStalled(Sample sample, long nowMs) {
         if (leadsSinceMs == NEVER) {
             leadsSinceMs = nowMs;
         }
-        if (workAgeMs >= patienceMs && nowMs - leadsSinceMs >= SETTLED_MS) {
+        long limitMs = Math.max(patienceMs, sample.toleratedMs);
+        if (sample.workAgeMs >= limitMs && nowMs - leadsSinceMs >= SETTLED_MS) {
             return givesUp();
         }
-        if (doneIndex >= lastIndex) {
+        if (waitsSinceMs != NEVER && !isFlushed && sample.flushedIndex > doneThen) {
+            isFlushed = true;
+            fastestFlush.record(nowMs - waitsSinceMs, nowMs);
+        }
+        if (sample.doneIndex >= sample.lastIndex) {
             waitsSinceMs = NEVER;
             if (nowMs - leadsSinceMs >= GOOD_MS) {
                 patienceMs = PATIENCE_MS;
             }
             return false;
         }
-        if (waitsSinceMs == NEVER || doneIndex != doneThen) {
+        if (waitsSinceMs == NEVER || sample.doneIndex != doneThen) {
             waitsSinceMs = nowMs;
-            doneThen = doneIndex;
+            doneThen = sample.doneIndex;
+            isFlushed = sample.flushedIndex > doneThen;
             return false;
         }
-        return nowMs - waitsSinceMs >= patienceMs && givesUp();
+        // While no voter has flushed the entry, another leader would do no better.
+        long entryLimitMs = isFlushed ? SLOW_FACTOR * fastestFlush.get(nowMs) : PATIENCE_MS_MAX;
+        return nowMs - waitsSinceMs >= Math.max(limitMs, entryLimitMs) && givesUp();
     }
 
     /// Whether this node led when it was last asked.

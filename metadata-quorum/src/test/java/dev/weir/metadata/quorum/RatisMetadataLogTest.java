@@ -149,6 +149,13 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void ratisUsesTheAdaptiveTimeouts() {
+        var log = lead(config(directory), new RecordingListener());
+
+        assertThat(log.timeouts().isInstalled()).isTrue();
+    }
+
+    @Test
     void refusesAPortThatIsInUse() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var config =

@@ -8,6 +8,8 @@ import static dev.weir.metadata.quorum.StalledLeader.SETTLED_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.quorum.StalledLeader.Sample;
+
 import org.junit.jupiter.api.Test;
 
 class StalledLeaderTest {
@@ -17,7 +19,7 @@ class StalledLeaderTest {
 
     private boolean leading(long done, long last, long passedMs) {
         nowMs += passedMs;
-        return stall.isStalled(true, done, last, 0, nowMs);
+        return stall.isStalled(new Sample(done, last, last, 0, 0), nowMs);
     }
 
     @Test
@@ -45,16 +47,45 @@ class StalledLeaderTest {
 
     @Test
     void aLeaderWhoseOtherWorkDoesNotEndStepsDownOnceItHasLedForAWhile() {
-        assertThat(stall.isStalled(true, 10, 10, PATIENCE_MS, nowMs)).isFalse();
+        assertThat(stall.isStalled(new Sample(10, 10, 10, PATIENCE_MS, 0), nowMs)).isFalse();
         nowMs += SETTLED_MS;
-        assertThat(stall.isStalled(true, 10, 10, PATIENCE_MS - 1, nowMs)).isFalse();
-        assertThat(stall.isStalled(true, 10, 10, PATIENCE_MS, nowMs)).isTrue();
+        assertThat(stall.isStalled(new Sample(10, 10, 10, PATIENCE_MS - 1, 0), nowMs)).isFalse();
+        assertThat(stall.isStalled(new Sample(10, 10, 10, PATIENCE_MS, 0), nowMs)).isTrue();
     }
 
     @Test
-    void aFollowerIsNotAsked() {
-        assertThat(stall.isStalled(false, 9, 10, 0, 0)).isFalse();
-        assertThat(stall.isStalled(false, 9, 10, 0, 100 * PATIENCE_MS)).isFalse();
+    void timeAsAFollowerDoesNotCount() {
+        assertThat(leading(9, 10, 0)).isFalse();
+        stall.follows();
+        assertThat(leading(9, 10, 100 * PATIENCE_MS)).isFalse();
+    }
+
+    @Test
+    void leaderStaysWhileTheOtherNodesAreAsSlow() {
+        assertThat(stall.isStalled(new Sample(10, 10, 10, 0, 0), 0)).isFalse();
+
+        assertThat(stall.isStalled(new Sample(10, 10, 10, 3_500, 11_200), SETTLED_MS)).isFalse();
+        assertThat(stall.isStalled(new Sample(10, 10, 10, 11_200, 11_200), SETTLED_MS)).isTrue();
+    }
+
+    @Test
+    void entryMayTakeSeveralTimesAsLongAsOnTheFastestVoter() {
+        assertThat(stall.isStalled(new Sample(9, 9, 10, 0, 0), 0)).isFalse();
+        assertThat(stall.isStalled(new Sample(9, 9, 10, 0, 0), 2_900)).isFalse();
+
+        var flushedByFollower = new Sample(9, 10, 10, 0, 0);
+        assertThat(stall.isStalled(flushedByFollower, 3_000)).isFalse();
+        assertThat(stall.isStalled(flushedByFollower, 11_999)).isFalse();
+        assertThat(stall.isStalled(flushedByFollower, 12_000)).isTrue();
+    }
+
+    @Test
+    void leaderStepsDownEventuallyIfNoVoterFlushesAnEntry() {
+        var unflushed = new Sample(9, 9, 10, 0, 0);
+
+        assertThat(stall.isStalled(unflushed, 0)).isFalse();
+        assertThat(stall.isStalled(unflushed, PATIENCE_MS_MAX - 1)).isFalse();
+        assertThat(stall.isStalled(unflushed, PATIENCE_MS_MAX)).isTrue();
     }
 
     @Test
@@ -63,7 +94,7 @@ class StalledLeaderTest {
             assertThat(leading(9, 10, 0)).isFalse();
             assertThat(leading(9, 10, patience - 1)).isFalse();
             assertThat(leading(9, 10, 1)).isTrue();
-            assertThat(stall.isStalled(false, 9, 10, 0, nowMs)).isFalse();
+            stall.follows();
         }
         assertThat(leading(10, 10, 0)).isFalse();
         assertThat(leading(10, 10, GOOD_MS)).isFalse();

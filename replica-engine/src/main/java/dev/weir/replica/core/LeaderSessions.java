@@ -26,11 +26,28 @@ final class LeaderSessions {
     /// limit because the high watermark waits for the member.
     static final int SLOW_TRANSFER_LAG_FACTOR = 3;
 
+    /// A leader with a follower that is behind gets a tick every 50 ms. A longer gap than this is
+    /// the leader's own pause, after which followers get as long again to respond.
+    static final long PAUSE_MS = 2_000;
+
     private final ReplicaContext context;
     private final int leaderEpoch;
     private final TreeMap<Integer, FollowerSession> followers = new TreeMap<>();
 
+    /// Measures how long the leader's own disk lags behind its log, in the same way as for a
+    /// follower.
+    private final FollowerSession ownDisk;
+
+    /// The lag of the leader's own disk just before its last flush completed.
+    private long lastOwnLagMs;
+
+    private long checkedMs;
+    private long graceUntilMs = Long.MIN_VALUE;
+
     LeaderSessions(ReplicaContext context) {
+        this.ownDisk =
+                new FollowerSession(context.nodeId(), context.ends().appended(), context.nowMs());
+        this.checkedMs = context.nowMs();
         this.context = context;
         this.leaderEpoch = context.committed().leaderEpoch();
     }
@@ -267,6 +284,42 @@ final class LeaderSessions {
     /// The log is about to grow, or a follower to be forgotten: who holds all of it is caught up.
     void noteLags() {
         followers.values().forEach(this::noteLag);
+        noteOwnLag();
+    }
+
+    /// Records that a flush of the leader's own log has completed.
+    void onFlushed() {
+        lastOwnLagMs = context.nowMs() - ownDisk.caughtUpMs();
+        noteOwnLag();
+    }
+
+    private void noteOwnLag() {
+        ownDisk.noteLag(context.ends().durable(), context.ends().appended(), context.nowMs());
+    }
+
+    /// Detects a pause of the leader since the last call. Call it before [#mustLeaveIsr].
+    void checkForPause() {
+        if (context.nowMs() - checkedMs > PAUSE_MS) {
+            graceUntilMs = context.nowMs() + Math.min(PAUSE_MS, context.limits().lagTimeMaxMs());
+        }
+        checkedMs = context.nowMs();
+    }
+
+    /// Returns whether an ISR member is lagging for a reason other than the leader's own pause.
+    boolean mustLeaveIsr(int nodeId) {
+        return context.nowMs() >= graceUntilMs && isLagging(nodeId);
+    }
+
+    /// Returns the lag time, or three times the lag of the leader's own disk if that is longer.
+    /// Removing a follower that is no slower than its leader would not speed up any write.
+    private long toleratedLagMs() {
+        long maxMs = context.limits().lagTimeMaxMs();
+        if (context.durability() != Durability.FSYNC) {
+            return maxMs;
+        }
+        boolean isFlushing = context.ends().durable() < context.ends().appended();
+        long ownLagMs = isFlushing ? context.nowMs() - ownDisk.caughtUpMs() : 0;
+        return Math.max(maxMs, 3 * Math.max(ownLagMs, lastOwnLagMs));
     }
 
     private void noteLag(FollowerSession follower) {
@@ -292,6 +345,9 @@ final class LeaderSessions {
             return false;
         }
         long maxMs = context.limits().lagTimeMaxMs();
+        if (context.nowMs() - follower.caughtUpMs() <= toleratedLagMs()) {
+            return false;
+        }
         return context.nowMs() - Math.max(follower.caughtUpMs(), follower.receivingMs()) > maxMs
                 || (context.nowMs() - follower.caughtUpMs()) / SLOW_TRANSFER_LAG_FACTOR > maxMs;
     }

@@ -114,6 +114,7 @@ final class LeaderSide implements Side {
 
     @Override
     public void onFlushed() {
+        sessions.onFlushed();
         advance();
     }
 
@@ -196,6 +197,7 @@ final class LeaderSide implements Side {
 
     /// Proposes another ISR if a member lags or a follower may join.
     private void considerIsr() {
+        sessions.checkForPause();
         if (proposals.isPending()) {
             return;
         }
@@ -203,7 +205,7 @@ final class LeaderSide implements Side {
         var joining = refused.without(joinable());
         var wanted = new ArrayList<Integer>();
         for (var node : context.committed().replicaIds()) {
-            if (isr.contains(node) ? !sessions.isLagging(node) : joining.containsKey(node)) {
+            if (isr.contains(node) ? !sessions.mustLeaveIsr(node) : joining.containsKey(node)) {
                 wanted.add(node);
             }
         }

@@ -388,6 +388,36 @@ class IsrProposalsTest {
     }
 
     @Test
+    void pauseOfTheLeaderDoesNotCountAsLagOfItsFollowers() {
+        allInSyncAndTwoRecords();
+
+        leader.nowMs += 100 * LAG_MS;
+        leader.tick(0);
+        leader.ack(3, 7, 1, 2, 2);
+        assertThat(proposals()).isEmpty();
+
+        leader.tick(LeaderSessions.PAUSE_MS);
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
+
+    @Test
+    void keepsMembersWhoseDisksAreAsSlowAsTheLeaders() {
+        image(1, ALL);
+        syncedFollower(OTHER, 0);
+        syncedFollower(3, 0);
+        leader.produce("a", plain(2), Acks.ALL);
+
+        leader.tick(12_000);
+        leader.flush();
+        leader.tick(23_000);
+        leader.ack(3, 7, 1, 2, 2);
+        assertThat(proposals()).isEmpty();
+
+        leader.tick(1_001);
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
+
+    @Test
     void keepsMemberThatReceivesLargeBatchForThreeLagTimes() {
         allInSyncAndTwoRecords();
         leader.ack(3, 7, 1, 2, 2);

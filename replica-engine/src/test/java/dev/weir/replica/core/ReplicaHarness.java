@@ -177,8 +177,12 @@ final class ReplicaHarness {
     }
 
     void tick(long laterMs) {
-        nowMs += laterMs;
-        step(new ReplicaEvent.Tick());
+        long endMs = nowMs + laterMs;
+        do {
+            // A longer gap would be a pause of the replica's process.
+            nowMs = Math.min(endMs, nowMs + LeaderSessions.PAUSE_MS);
+            step(new ReplicaEvent.Tick());
+        } while (nowMs < endMs);
     }
 
     /// Effects of a kind since the last question for that kind.

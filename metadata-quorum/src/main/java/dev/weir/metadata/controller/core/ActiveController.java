@@ -151,6 +151,12 @@ public final class ActiveController {
         return sessions.successorsOf(nodeId, decided().brokers());
     }
 
+    /// Returns how long the work of `nodeId` may wait before that broker is slow compared with the
+    /// others, in milliseconds. It is 0 if the others are fast or unknown.
+    public long toleratedWorkMs(int nodeId) {
+        return sessions.toleratedWorkMs(nodeId);
+    }
+
     /// Whether time brings nothing: another node leads, or none.
     public boolean isStandby() {
         return phase instanceof Phase.Standby;

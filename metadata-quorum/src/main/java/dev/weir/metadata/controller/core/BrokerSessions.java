@@ -5,6 +5,8 @@ import dev.weir.metadata.controller.core.ControllerEffect.SessionEnded;
 import dev.weir.metadata.controller.core.ControllerEffect.SessionEnded.Cause;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.timing.core.PauseHistory;
+import dev.weir.metadata.timing.core.RecentMaximum;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +33,14 @@ import java.util.UUID;
 /// looked at in [#tick] alone, and a tick that comes late adds its lateness to all of them first: a
 /// controller that stood still has not listened, and judges nobody for that.
 ///
+/// Timeouts are extended while ticks are repeatedly late, and a broker is slow only in comparison
+/// with the others (ADR 0028).
+///
 /// Owned by the controller. Bounded by the streams that are open and the brokers registered.
 final class BrokerSessions {
+
+    /// A broker is slow if its work waits this many times as long as that of the fastest other one.
+    static final int SLOW_FACTOR = 4;
 
     private record Key(int nodeId, UUID incarnation) {}
 
@@ -44,7 +52,14 @@ final class BrokerSessions {
         private int streamCount;
         private long deadlineMs;
         private long metadataOffset;
-        private long oldestWorkMs;
+
+        /// Its oldest work has waited for the session timeout, and far longer than that of the
+        /// others.
+        private boolean isSlow;
+
+        /// The age of its oldest work in recent heartbeats.
+        private final RecentMaximum workAge = new RecentMaximum();
+
         private boolean isClockDoubted;
 
         /// Null before the first heartbeat.
@@ -70,15 +85,18 @@ final class BrokerSessions {
     private final ControllerSettings settings;
     private final TreeMap<Key, Streaming> streams = new TreeMap<>(BY_NODE);
     private final TreeMap<Integer, Absence> absences = new TreeMap<>();
+    private PauseHistory pauses;
     private long lastTickMs;
     private long lastProbeId;
 
     BrokerSessions(ControllerSettings settings) {
         this.settings = settings;
+        pauses = new PauseHistory(settings.tickMs(), 0);
     }
 
     /// The timer starts here; lateness is counted from now on.
     void start(long nowMs) {
+        pauses = new PauseHistory(settings.tickMs(), nowMs);
         lastTickMs = nowMs;
     }
 
@@ -105,8 +123,10 @@ final class BrokerSessions {
     /// @return whether it did, or whether the broker became unfit to lead or ceased to be
     boolean heard(ControllerEvent.HeartbeatReceived heartbeat, BrokersImage brokers, long nowMs) {
         var key = new Key(heartbeat.nodeId(), heartbeat.incarnation());
+        long timeoutMs = settings.sessionTimeoutMs() + pauses.timeoutExtensionMs();
+        long toleratedMs = toleratedWorkMs(heartbeat.nodeId());
         // By the next heartbeat it would be the whole time.
-        if (heartbeat.beat().deafMs() > settings.sessionTimeoutMs() * 3 / 4) {
+        if (heartbeat.beat().deafMs() > Math.max(timeoutMs * 3 / 4, toleratedMs)) {
             deaf(key, brokers, nowMs);
             return false;
         }
@@ -121,7 +141,8 @@ final class BrokerSessions {
         var wasUnfit = isUnfit(stream);
         stream.deadlineMs = nowMs + settings.sessionTimeoutMs();
         stream.metadataOffset = Math.max(stream.metadataOffset, heartbeat.beat().metadataOffset());
-        stream.oldestWorkMs = heartbeat.beat().oldestWorkMs();
+        stream.workAge.record(heartbeat.beat().oldestWorkMs(), lastTickMs);
+        stream.isSlow = heartbeat.beat().oldestWorkMs() > Math.max(timeoutMs, toleratedMs);
         stream.isClockDoubted = heartbeat.beat().isClockDoubted();
         stream.gcPressure = heartbeat.beat().gcPressure();
         stream.isDemotedForGc =
@@ -181,6 +202,8 @@ final class BrokerSessions {
     List<ControllerEffect> tick(BrokersImage brokers, long nowMs) {
         var lateMs = Math.max(0, nowMs - lastTickMs - settings.tickMs());
         lastTickMs = nowMs;
+        pauses.tick(nowMs);
+        long extensionMs = pauses.timeoutExtensionMs();
         for (var absence : absences.entrySet()) {
             absence.setValue(absence.getValue().until(absence.getValue().deadlineMs() + lateMs));
         }
@@ -188,7 +211,7 @@ final class BrokerSessions {
         for (var entry : new TreeMap<>(streams).entrySet()) {
             var stream = entry.getValue();
             stream.deadlineMs += lateMs;
-            if (nowMs > stream.deadlineMs) {
+            if (nowMs > stream.deadlineMs + extensionMs) {
                 streams.remove(entry.getKey());
                 silent(entry.getKey(), stream.deadlineMs, brokers);
             }
@@ -196,7 +219,7 @@ final class BrokerSessions {
         var ended = new ArrayList<ControllerEffect>();
         for (var entry : absences.entrySet()) {
             var absence = entry.getValue();
-            if (!absence.isOver() && nowMs > absence.deadlineMs()) {
+            if (!absence.isOver() && nowMs > absence.deadlineMs() + extensionMs) {
                 entry.setValue(absence.over());
                 ended.add(new SessionEnded(entry.getKey(), absence.incarnation(), Cause.SILENT));
             }
@@ -251,8 +274,22 @@ final class BrokerSessions {
         return ended;
     }
 
-    /// Live brokers that should not lead: with work that is older than the session timeout, with a
-    /// clock that cannot be right, or stuck in garbage collection.
+    /// Returns how long the work of `nodeId` may wait before that broker is slow compared with the
+    /// fastest other one, or 0 if no other one has sent a heartbeat.
+    long toleratedWorkMs(int nodeId) {
+        return SLOW_FACTOR
+                * streams.entrySet().stream()
+                        .filter(
+                                entry ->
+                                        entry.getKey().nodeId() != nodeId
+                                                && entry.getValue().gcPressure != null)
+                        .mapToLong(entry -> entry.getValue().workAge.get(lastTickMs))
+                        .min()
+                        .orElse(0);
+    }
+
+    /// Live brokers that should not lead: slow compared with the others, with a clock that cannot
+    /// be right, or stuck in garbage collection.
     SortedSet<Integer> unfit(BrokersImage brokers) {
         var unfit = new TreeSet<Integer>();
         for (var broker : brokers.all()) {
@@ -302,9 +339,7 @@ final class BrokerSessions {
     }
 
     private boolean isUnfit(Streaming stream) {
-        return stream.isClockDoubted
-                || stream.isDemotedForGc
-                || stream.oldestWorkMs > settings.sessionTimeoutMs();
+        return stream.isClockDoubted || stream.isDemotedForGc || stream.isSlow;
     }
 
     private ControllerEffect absent(BrokerState broker, long nowMs) {

@@ -64,12 +64,18 @@ record DecisionContext(
     private Optional<ReplicaFault> fault(TopicPartition id, int nodeId) {
         return image.brokers()
                 .broker(nodeId)
-                .flatMap(broker -> faults.of(id, nodeId, broker.incarnation()));
+                .flatMap(broker -> faults.of(id, nodeId, broker.incarnation()))
+                .filter(fault -> fault != ReplicaFault.SLOW || unfit.contains(nodeId));
     }
 
     /// Whether the replica's disk takes no more records.
     boolean isFull(TopicPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.FULL::equals).isPresent();
+    }
+
+    /// Returns whether the replica waits for a disk that is far slower than those of other nodes.
+    boolean isSlow(TopicPartition id, int nodeId) {
+        return fault(id, nodeId).filter(ReplicaFault.SLOW::equals).isPresent();
     }
 
     /// Whether the replica's directory failed.

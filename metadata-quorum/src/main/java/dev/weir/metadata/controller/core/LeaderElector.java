@@ -12,8 +12,8 @@ import java.util.OptionalInt;
 /// Brings one partition in line with who is live: who leads, and who must leave the ISR (ADR 0011).
 ///
 /// 1. Fenced members leave the ISR only while a member with a live stream stays in it; members that
-///    announced their stop leave it while it keeps min.insync.replicas without them; members whose
-///    disks are full leave it while another one can lead.
+///    announced their stop, or are slow, leave it while it keeps min.insync.replicas without them;
+///    members whose disks are full leave it while another one can lead.
 /// 2. A leader that is gone is followed by a live ISR member.
 /// 3. Without one, a live ELR member leads, becomes the ISR, and the old ISR goes to the ELR,
 ///    unless the minimum is 1.
@@ -97,7 +97,8 @@ final class LeaderElector {
         var next = withoutFailed(partition, context);
         var present =
                 next.isr().stream().filter(node -> !context.isGone(id, partition, node)).toList();
-        var holding = withoutFull(id, present, partition, context);
+        var writable = withoutFull(id, present, partition, context);
+        var holding = withoutSlow(id, writable, partition, context, minInsyncReplicas);
         var staying = withoutStopping(id, holding, partition, context, minInsyncReplicas);
         return staying.equals(partition.isr())
                 ? next
@@ -113,6 +114,17 @@ final class LeaderElector {
             DecisionContext context) {
         var rest = members.stream().filter(node -> !context.isFull(id, node)).toList();
         return someoneCanLead(id, rest, partition, context) ? rest : members;
+    }
+
+    /// Removes slow members unless writes would then be rejected, which is worse than waiting.
+    private static List<Integer> withoutSlow(
+            TopicPartition id,
+            List<Integer> members,
+            PartitionState partition,
+            DecisionContext context,
+            int min) {
+        var rest = members.stream().filter(node -> !context.isSlow(id, node)).toList();
+        return rest.size() >= min && someoneCanLead(id, rest, partition, context) ? rest : members;
     }
 
     private static boolean someoneCanLead(

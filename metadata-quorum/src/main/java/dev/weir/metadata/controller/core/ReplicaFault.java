@@ -6,10 +6,14 @@ public enum ReplicaFault {
     /// Its log cannot be used: it counts as gone.
     OFFLINE,
 
-    /// Its disk takes no more records, because it is full or does not answer, and what it has can
-    /// be read. Nobody waits for it, and it does not lead, while another member can do without it.
+    /// Its disk takes no more records, because it is full, and what it has can be read. Nobody
+    /// waits for it, and it does not lead, while another member can do without it.
     FULL,
 
     /// Some of what it stored is not what was written. It does not lead while another member can.
-    DAMAGED
+    DAMAGED,
+    /// It has records that wait for a flush on a node whose work is late. This counts only if the
+    /// node is slow compared with the others. The replica then leaves the ISR, unless the ISR would
+    /// fall below `min.insync.replicas`.
+    SLOW
 }

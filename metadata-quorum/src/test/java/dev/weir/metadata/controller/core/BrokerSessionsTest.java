@@ -88,6 +88,32 @@ class BrokerSessionsTest {
     }
 
     @Test
+    void brokerIsUnfitOnlyIfFarSlowerThanTheFastestOther() {
+        IntStream.of(1, 2, 3).forEach(node -> beat(node, 0, 1_400));
+        IntStream.of(1, 2, 3).forEach(node -> beat(node, 0, 3_000));
+        beat(2, 0, 0);
+        beat(1, 0, 3_500);
+        assertThat(sessions.unfit(BROKERS)).isEmpty();
+
+        assertThat(beat(1, 0, 12_001)).isTrue();
+        assertThat(sessions.unfit(BROKERS)).containsExactly(1);
+    }
+
+    @Test
+    void repeatedPausesOfTheControllerExtendTheSessionTimeout() {
+        for (int i = 0; i < 3; i++) {
+            nowMs += 1_000;
+            pass(TICK);
+        }
+        open(1);
+
+        pass(2 * TIMEOUT);
+        assertThat(sessions.ended(BROKERS)).isEmpty();
+        pass(TIMEOUT);
+        assertThat(sessions.ended(BROKERS)).containsExactly(1);
+    }
+
+    @Test
     void aLateTimerAddsItsPauseToEverySession() {
         // Given
         open(1);

@@ -69,6 +69,31 @@ class FaultyReplicasTest {
     }
 
     @Test
+    void slowReplicaLeavesIsrOnlyIfItsNodeIsSlowerThanTheOthers() {
+        var state = partition(3, List.of(1, 2, 3), List.of());
+        var context = faulty(ReplicaFault.SLOW, state, 1, 2);
+        assertThat(LeaderElector.repaired(P0, state, context)).isEmpty();
+
+        context.unfit().add(1);
+        var next = LeaderElector.repaired(P0, state, context).orElseThrow();
+
+        assertThat(next.isr()).containsExactly(2, 3);
+        assertThat(next.leader()).hasValue(2);
+    }
+
+    @Test
+    void slowReplicasStayInIsrThatWouldFallBelowTheMinimum() {
+        var state = partition(3, List.of(1, 2, 3), List.of());
+        var context = faulty(ReplicaFault.SLOW, state, 1, 2);
+        context.unfit().addAll(List.of(1, 2));
+
+        var next = LeaderElector.repaired(P0, state, context).orElseThrow();
+
+        assertThat(next.isr()).containsExactly(1, 2, 3);
+        assertThat(next.leader()).hasValue(3);
+    }
+
+    @Test
     void aFullOneLeavesTheIsrAndLeadsNoLongerWhileAnotherOneHasRoom() {
         var state = partition(3, List.of(1, 2, 3), List.of());
 

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonParser;
+
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// Checks that a cluster with little CPU or slow disks is slow but keeps working (ADR 0028).
+///
+/// `-Dslow.seconds` sets how long the long scenarios run (60), and `-Dslow.loops` the number of
+/// busy loops (12).
+@Tag("faults")
+@Timeout(value = 60, unit = TimeUnit.MINUTES)
+class SlowMachineIT {
+
+    private static final Duration DURATION = Duration.ofSeconds(Long.getLong("slow.seconds", 60));
+    private static final int BUSY_LOOPS = Integer.getInteger("slow.loops", 12);
+    private static final List<String> ON_TWO_CORES = List.of("taskset", "-c", "0,1");
+    private static final FaultyDisks.Fault SLOW_FLUSHES =
+            new FaultyDisks.Fault("fdatasync,fsync", "SLOW", 0, "*");
+    private static final String TOPIC = "orders";
+    private static final int PARTITIONS = 6;
+
+    @TempDir private Path directory;
+
+    @Test
+    void devClusterAcknowledgesRecordsBesideBusyLoops() throws IOException {
+        var processes = new ArrayList<Process>();
+        try {
+            // A loop ends with this JVM, even if the test is killed.
+            var loop = "while kill -0 " + ProcessHandle.current().pid() + "; do :; done";
+            for (int i = 0; i < BUSY_LOOPS; i++) {
+                processes.add(startOnTwoCores(new ProcessBuilder("sh", "-c", loop)));
+            }
+            var builder =
+                    Cli.builder(
+                            "dev",
+                            "--dir",
+                            directory.resolve("dev").toString(),
+                            "--base-port",
+                            "0");
+            builder.environment().keySet().removeAll(List.of("WEIR_HEAP", "WEIR_JVM_OPTS"));
+            var dev = startOnTwoCores(builder.redirectError(directory.resolve("dev.log").toFile()));
+            processes.add(dev);
+            var ready = new BufferedReader(dev.inputReader(UTF_8)).readLine();
+            assertThat(ready).as("the ready line of weir dev").isNotNull();
+            var connection =
+                    ConnectionConfig.of(
+                            JsonParser.parseString(ready)
+                                    .getAsJsonObject()
+                                    .get("bootstrap")
+                                    .getAsString());
+            try (var client = WeirClient.connect(connection)) {
+                client.admin().createTopic(new NewTopic(TOPIC, PARTITIONS, 3, Map.of()), false);
+                try (var load = Load.start(TOPIC, PARTITIONS, connection)) {
+                    var result =
+                            measure(
+                                    BUSY_LOOPS + " busy loops",
+                                    client,
+                                    load,
+                                    () -> run(load, DURATION));
+
+                    assertThat(result.longestGapMs).isLessThan(10_000);
+                    assertThat(result.elections).isLessThanOrEqualTo(3);
+                    load.finish();
+                }
+            }
+        } finally {
+            for (var process : processes) {
+                var all = new ArrayList<>(process.descendants().toList());
+                all.addFirst(process.toHandle());
+                all.forEach(ProcessHandle::destroyForcibly);
+                all.forEach(each -> each.onExit().join());
+            }
+        }
+    }
+
+    @Test
+    void clusterKeepsItsControllerWhileAllDisksAreSlow() {
+        withLoad(
+                (disks, cluster, client, load) -> {
+                    var result =
+                            measure(
+                                    "all disks slow",
+                                    client,
+                                    load,
+                                    () -> {
+                                        cluster.nodes()
+                                                .forEach(
+                                                        node ->
+                                                                disks.fail(
+                                                                        node.id(), SLOW_FLUSHES));
+                                        run(load, DURATION);
+                                    });
+
+                    assertThat(result.elections).isZero();
+                    assertThat(result.longestGapMs).isLessThan(15_000);
+                    assertThat(Cluster.partitions(client, TOPIC))
+                            .allMatch(partition -> partition.isr().size() == 3);
+                    // A node that has not served a producer yet needs a metadata commit for its
+                    // first one.
+                    for (var node : cluster.nodes()) {
+                        try (var near = WeirClient.connect(node.address());
+                                var producer = near.producer(ProducerConfig.DEFAULT)) {
+                            producer.send(ProducerRecord.of("other", null, new byte[1])).join();
+                        }
+                    }
+                });
+    }
+
+    @Test
+    void clusterElectsControllerWhileAllDisksAreSlow() {
+        withLoad(
+                (disks, cluster, client, load) -> {
+                    cluster.nodes().forEach(node -> disks.fail(node.id(), SLOW_FLUSHES));
+                    run(load, Duration.ofSeconds(15));
+                    int first = cluster.controller(client);
+
+                    var result =
+                            measure(
+                                    "controller killed, all disks slow",
+                                    client,
+                                    load,
+                                    () -> {
+                                        cluster.node(first).kill();
+                                        Await.until(
+                                                "node " + first + " leads nothing",
+                                                Duration.ofSeconds(90),
+                                                () -> leadsNothing(client, first));
+                                    });
+
+                    assertThat(result.elections).isBetween(1L, 4L);
+                });
+    }
+
+    @Test
+    void controllerAndLeadersLeaveTheOnlySlowDisk() {
+        withLoad(
+                (disks, cluster, client, load) -> {
+                    int slow = cluster.controller(client);
+
+                    measure(
+                            "one disk slow",
+                            client,
+                            load,
+                            () -> {
+                                disks.fail(slow, SLOW_FLUSHES);
+                                Await.until(
+                                        "node " + slow + " leads nothing",
+                                        () ->
+                                                leadsNothing(client, slow)
+                                                        && cluster.controller(client) != slow);
+                            });
+                });
+    }
+
+    @Test
+    void pauseOfAllNodesCausesNoElectionAndNoIsrChange() {
+        withLoad(
+                (_, cluster, client, load) -> {
+                    var before = Cluster.partitions(client, TOPIC);
+
+                    var result =
+                            measure(
+                                    "all nodes paused",
+                                    client,
+                                    load,
+                                    () -> {
+                                        cluster.nodes().forEach(ClusterNode::pause);
+                                        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(15));
+                                        cluster.nodes().forEach(ClusterNode::resume);
+                                        run(load, Duration.ofSeconds(10));
+                                    });
+
+                    assertThat(result.elections).isZero();
+                    assertThat(Cluster.partitions(client, TOPIC)).isEqualTo(before);
+                });
+    }
+
+    private interface Scenario {
+        void run(FaultyDisks disks, Cluster cluster, WeirClient client, Load load);
+    }
+
+    /// @param longestGapMs the longest time without any acknowledgement
+    private record Result(long longestGapMs, long elections) {}
+
+    /// Runs a scenario under load, and then checks that nothing was lost and no client saw an
+    /// error.
+    private void withLoad(Scenario scenario) {
+        var disks = FaultyDisks.compile(directory, 3);
+        try (var cluster = Cluster.start(directory, 3, disks);
+                var client = cluster.connect()) {
+            cluster.createTopic(client, TOPIC, PARTITIONS);
+            cluster.createTopic(client, "other", 1);
+            try (var load = Load.start(TOPIC, PARTITIONS, cluster.connection())) {
+                scenario.run(disks, cluster, client, load);
+                cluster.nodes().forEach(node -> disks.heal(node.id()));
+                load.finish();
+            }
+        }
+    }
+
+    private static Result measure(String name, WeirClient client, Load load, Runnable fault) {
+        long term = client.admin().describeQuorum().term();
+        long acknowledged = load.acknowledged();
+        load.takeLongestGapMs();
+        load.takeLongestGapOfOneMs();
+        fault.run();
+        // A gap is recorded when it ends.
+        load.awaitMore(PARTITIONS);
+        var result =
+                new Result(load.takeLongestGapMs(), client.admin().describeQuorum().term() - term);
+        System.out.printf(
+                "%s: longest gap %d ms (of one partition %d ms), %d elections after term %d, %d"
+                    + " records%n",
+                name,
+                result.longestGapMs,
+                load.takeLongestGapOfOneMs(),
+                result.elections,
+                term,
+                load.acknowledged() - acknowledged);
+        return result;
+    }
+
+    private static boolean leadsNothing(WeirClient client, int nodeId) {
+        return Cluster.partitions(client, TOPIC).stream()
+                .allMatch(partition -> partition.leader().orElse(nodeId) != nodeId);
+    }
+
+    private static void run(Load load, Duration duration) {
+        long endNs = System.nanoTime() + duration.toNanos();
+        while (System.nanoTime() - endNs < 0) {
+            load.awaitMore(PARTITIONS);
+        }
+    }
+
+    private static Process startOnTwoCores(ProcessBuilder builder) {
+        var command = new ArrayList<>(ON_TWO_CORES);
+        command.addAll(builder.command());
+        return Cli.start(builder.command(command));
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.timing;
+
+import dev.weir.metadata.timing.core.PauseHistory;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// Measures the pauses of this process with a daemon thread that wakes twice per second. See
+/// [PauseHistory] for the rules. Pauses affect the whole JVM, so there is one instance.
+///
+/// The thread must never log or do other I/O: if it blocked, the process would appear to be paused
+/// and no stall would be detected. Thread-safe.
+public final class PauseDetector {
+
+    private static final long TICK_MS = 500;
+    private static final PauseDetector INSTANCE = start();
+
+    private final PauseHistory history = new PauseHistory(TICK_MS, nowMs());
+
+    private PauseDetector() {}
+
+    /// Returns the detector of this JVM. The first call starts it.
+    public static PauseDetector instance() {
+        return INSTANCE;
+    }
+
+    private static PauseDetector start() {
+        var detector = new PauseDetector();
+        var _ = Thread.ofPlatform().daemon().name("weir-pause-detector").start(detector::run);
+        return detector;
+    }
+
+    /// Returns a monotonic clock in milliseconds that stands still during pauses. Its values must
+    /// not be compared with those of another clock.
+    public synchronized long runningMs() {
+        return history.runningMs(nowMs());
+    }
+
+    /// Returns how much of the last `ageMs` the process was running.
+    public synchronized long withoutPauses(long ageMs) {
+        return ageMs - history.pausedWithinMs(ageMs, nowMs());
+    }
+
+    /// See [PauseHistory#recentPausesMs].
+    public synchronized long recentPausesMs(long periodMs) {
+        return history.recentPausesMs(periodMs, nowMs());
+    }
+
+    /// See [PauseHistory#timeoutExtensionMs].
+    public synchronized long timeoutExtensionMs() {
+        return history.timeoutExtensionMs();
+    }
+
+    private void run() {
+        while (true) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TICK_MS));
+            try {
+                tick();
+            } catch (OutOfMemoryError _) {
+                // The thread must survive. The pause is counted, but not kept in the history.
+            }
+        }
+    }
+
+    private synchronized void tick() {
+        history.tick(nowMs());
+    }
+
+    private static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+}
