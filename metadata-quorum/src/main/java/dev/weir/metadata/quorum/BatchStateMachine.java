@@ -21,8 +21,11 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /// The library's state machine: hands committed batches to a [LogListener] and turns what the
 /// library reports into the listener's events or a halt.
@@ -73,8 +76,27 @@ final class BatchStateMachine extends BaseStateMachine {
     /// A leader's snapshot replaces the state. The library demands these very transitions.
     @Override
     public void pause() {
+        awaitLogFlushed();
         getLifeCycle().transition(LifeCycle.State.PAUSING);
         getLifeCycle().transition(LifeCycle.State.PAUSED);
+    }
+
+    /// Waits until the log worker is idle. Ratis is about to reset the worker's position and drop
+    /// its queue, after which a pending write would close the division or never be acknowledged.
+    /// The caller holds the server's lock, so no further entries are accepted.
+    private void awaitLogFlushed() {
+        try {
+            var log = getServer().join().getDivision(getGroupId()).getRaftLog();
+            var last = log.getLastEntryTermIndex();
+            while (last != null
+                    && log.getFlushIndex() < last.getIndex()
+                    && !isClosing
+                    && !Thread.currentThread().isInterrupted()) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

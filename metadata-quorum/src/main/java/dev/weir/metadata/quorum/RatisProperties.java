@@ -51,8 +51,10 @@ final class RatisProperties {
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ms(isAlone ? 40 : 400));
         // A vote is flushed before it is sent. The default of 3 s would undercut AdaptiveTimeouts.
         RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ms(20_000));
-        // How long a voter that is to be added may be silent.
-        RaftServerConfigKeys.setStagingTimeout(properties, ms(3_000));
+        // A new voter flushes its term and a snapshot before it responds. Ratis starts counting its
+        // silence one election timeout in the past.
+        RaftServerConfigKeys.setStagingTimeout(
+                properties, ms(15_000L + tuning.electionTimeoutMaxMs()));
         // By default a leader that lost its majority does not stand again for 10 s.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(2_000));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, ms(10_000));
@@ -66,6 +68,10 @@ final class RatisProperties {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 properties, SizeInBytes.valueOf("1MB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("2MB"));
+        // By default a follower holds entries back until the previous ones are flushed. Entries
+        // that
+        // are held back during the installation of a snapshot make the log worker fail.
+        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
         // Purging works by whole segments.
         var segmentBytes = snapshots.segmentBytes();
         RaftServerConfigKeys.Log.setPreallocatedSize(

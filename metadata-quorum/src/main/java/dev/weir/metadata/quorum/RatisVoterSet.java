@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.metadata.controller.TcpBrokerProbe;
 import dev.weir.metadata.controller.VoterSet;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -8,6 +9,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
 import dev.weir.metadata.controller.core.Refusal;
+import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
 
 import org.apache.ratis.protocol.RaftPeer;
@@ -46,6 +48,11 @@ final class RatisVoterSet implements VoterSet {
     private static final long CHANGE_TIMEOUT_MS = 60_000;
 
     private static final long POLL_MS = 20;
+
+    /// How long a new voter that is still starting may take to open its port.
+    private static final long LISTEN_TIMEOUT_MS = 3_000;
+
+    private static final long LISTEN_POLL_MS = 100;
 
     private final RatisMetadataLog log;
     private final long answerWithinMs;
@@ -118,13 +125,38 @@ final class RatisVoterSet implements VoterSet {
                         Refusal.Code.VOTER_EXISTS,
                         "node %d votes with directory %s already"
                                 .formatted(voter.nodeId(), PeerName.directoryId(peer.getId())));
+            } else if (peer.getAddress().equals(added.getAddress())) {
+                return refused(
+                        Refusal.Code.VOTER_NOT_READY,
+                        "%s is the address of voter %d"
+                                .formatted(peer.getAddress(), PeerName.nodeId(peer.getId())));
             } else {
                 next.add(peer);
             }
         }
+        // Ratis cannot tell an absent voter from a slow one, and would wait for its staging
+        // timeout.
+        if (!awaitListener(endpoint)) {
+            return refused(
+                    Refusal.Code.VOTER_NOT_READY,
+                    "the new voter does not answer: nothing listens at " + added.getAddress());
+        }
         next.add(added);
         // The new one counts as live: it has to catch up before it votes.
         return risk(next, added.getId()).orElseGet(() -> set(current, next));
+    }
+
+    /// Returns false if connections to the endpoint are refused for [#LISTEN_TIMEOUT_MS].
+    private static boolean awaitListener(Endpoint endpoint) {
+        var probe = new TcpBrokerProbe();
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LISTEN_TIMEOUT_MS);
+        while (probe.isRefused(endpoint)) {
+            if (System.nanoTime() - deadlineNs > 0) {
+                return false;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LISTEN_POLL_MS));
+        }
+        return true;
     }
 
     private CommandOutcome remove(RaftPeerId removed) {
@@ -198,7 +230,9 @@ final class RatisVoterSet implements VoterSet {
 
     private CommandOutcome failed(@Nullable Throwable failure) {
         return switch (failure) {
-            case NotLeaderException _ -> notController();
+            // The next leader may still commit the change.
+            case NotLeaderException _ ->
+                    new CommandOutcome.Unknown("leadership was lost during the change");
             case ReconfigurationTimeoutException _ ->
                     refused(
                             Refusal.Code.VOTER_NOT_READY,

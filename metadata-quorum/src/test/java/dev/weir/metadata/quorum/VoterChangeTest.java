@@ -12,8 +12,10 @@ import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
 
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +23,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Who votes changes while the quorum runs.
@@ -28,6 +32,9 @@ class VoterChangeTest {
 
     private static final QuorumConfig.Tuning TUNING =
             QuorumConfigs.tuning(400, new QuorumConfig.Snapshots(20, 1, 3_600_000, 4 << 10));
+
+    private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
+    private static final String RUN_LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
     @TempDir private Path temporary;
     private VoterCluster cluster;
@@ -68,6 +75,66 @@ class VoterChangeTest {
         cluster.stop(3);
         cluster.start(3);
         cluster.alter("62");
+    }
+
+    @Test
+    @Tag("long")
+    void addsVoterThatIsSlowToInstallItsSnapshot() {
+        cluster.startAll(1);
+        for (var i = 1; i <= 30; i++) {
+            cluster.alter(Integer.toString(i));
+        }
+        var voter = cluster.format(2);
+        var installed = new CompletableFuture<Boolean>();
+        inject(
+                INSTALL_SNAPSHOT,
+                voter,
+                () -> installed.completeOnTimeout(true, 4, TimeUnit.SECONDS).join());
+        cluster.start(2);
+
+        assertThat(change(new AddVoter(voter))).hasSize(2).contains(voter);
+        assertThat(installed).isDone();
+    }
+
+    @Test
+    @Tag("long")
+    void followerInstallsSnapshotWhileItsLogWritesArePending() {
+        cluster.startAll(3);
+        cluster.alter("0");
+        cluster.stop(3);
+        var diskResponds = new CompletableFuture<Boolean>();
+        inject(RUN_LOG_WORKER, cluster.voter(3), diskResponds::join);
+        inject(
+                INSTALL_SNAPSHOT,
+                cluster.voter(3),
+                () -> diskResponds.completeOnTimeout(true, 1, TimeUnit.SECONDS));
+        try {
+            var slow = cluster.start(3);
+            Await.until("a leader", () -> slow.quorum().leaderHint().isPresent());
+            for (var i = 1; !diskResponds.isDone(); i++) {
+                cluster.alter(Integer.toString(i));
+            }
+
+            cluster.stop(1);
+            cluster.alter("999999");
+
+            Await.until("caught up", () -> VoterCluster.shows(slow, "999999"));
+        } finally {
+            diskResponds.complete(true);
+        }
+    }
+
+    /// Runs `action` whenever Ratis passes an injection point on one voter.
+    private static void inject(String point, QuorumVoter voter, Runnable action) {
+        var peerId = voter.nodeId() + "-" + voter.directoryId();
+        CodeInjectionForTesting.put(
+                point,
+                (local, _, _) -> {
+                    if (String.valueOf(local).equals(peerId)) {
+                        action.run();
+                    }
+                    return true;
+                });
     }
 
     @Test
@@ -159,8 +226,16 @@ class VoterChangeTest {
                 yield true;
             }
             case CommandOutcome.Refused(var refusal, _)
-                    when refusal.code() == Code.QUORUM_AT_RISK ->
+                    when refusal.code() == Code.QUORUM_AT_RISK
+                            || refusal.code() == Code.VOTER_CHANGE_IN_PROGRESS ->
                     false;
+            // An earlier attempt with an unknown outcome may have removed the voter.
+            case CommandOutcome.Refused(var refusal, _)
+                    when refusal.code() == Code.UNKNOWN_VOTER -> {
+                changed.set(
+                        cluster.leader().quorum().voters().stream().map(cluster::voter).toList());
+                yield true;
+            }
             case CommandOutcome outcome -> throw new AssertionError(outcome);
         };
     }

@@ -28,6 +28,7 @@ public sealed interface ControllerCommand {
     default boolean isRepeatable() {
         return switch (this) {
             case AskRegistration _,
+                    AddVoter _,
                     StartShutdown _,
                     AllocateProducerIds _,
                     ReportLogEnds _,
@@ -46,7 +47,7 @@ public sealed interface ControllerCommand {
                     ConfirmFsync _,
                     ReportLackingLeader _,
                     ElectLeaders _,
-                    VoterCommand _ ->
+                    RemoveVoter _ ->
                     false;
         };
     }
