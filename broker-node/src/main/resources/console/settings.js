@@ -1,8 +1,8 @@
 // Dialogs that change a topic.
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Dialog, link } from "./parts.js";
-import { duration, shell, size } from "./words.js";
+import { Dialog, link, Scroller, STAYS } from "./parts.js";
+import { count, duration, shell, size } from "./words.js";
 
 const FOR_EVER = new Set(["-1", "9223372036854775807"]);
 const isTime = name => /(^|[._])ms$/.test(name), isSize = name => /(^|[._])bytes$/.test(name);
@@ -13,18 +13,46 @@ export function configText({ name, value }) {
   return isTime(name) ? `${Number(value) ? duration(value) : 0}` : isSize(name) ? size(value) : value;
 }
 
+const cell = (estimate, field, text = count) => html`<td class="n">${estimate ? text(estimate[field] || 0) : "unknown"}</td>`;
+
+const DeletionPlan = ({ plan }) => html`
+  <p data-s="broken" role="alert">This change deletes stored records. It cannot be undone.</p>
+  <${Scroller} label="Records to delete"><table>
+    <thead><tr>
+      <th class="n">Partition</th><th class="n">Deleted now</th><th class="n">Size</th><th class="n">Expired</th><th class="n">Compactable</th>
+    </tr></thead>
+    <tbody>${plan.partitions.map(({ partition = 0, estimate }) => html`<tr key=${partition}>
+      <td class="n">${partition}</td>
+      ${cell(estimate, "records")}${cell(estimate, "bytes", size)}${cell(estimate, "expiredRecords")}${cell(estimate, "compactableRecords")}
+    </tr>`)}</tbody>
+  </table></>
+  ${plan.totalPartitions > plan.partitions.length && html`<p>${count(plan.totalPartitions - plan.partitions.length)} more partitions are affected.</p>`}
+  <p class="soft">Expired records are deleted once the rest of their segment has expired too. Of compactable records, only the last one of each key is kept.</p>`;
+
+// A change that deletes records takes two steps: the first shows the node's deletion plan, and the second confirms it.
 export function Change({ name, configs, onClose }) {
   const [key, setKey] = useState("retention.ms"), now = configs.find(each => each.name === key) || configs[0], [value, setValue] = useState(now.value || "");
+  const [preview, setPreview] = useState();
   const isOwn = now.source === "CONFIG_SOURCE_TOPIC", isBack = isOwn && value.trim() === "";
   const choose = next => { setKey(next); setValue(configs.find(each => each.name === next).value || ""); };
   const command = `weir topic alter ${shell(name)} ${isBack ? `--remove-config ${key}` : `--config ${key}=${shell(value.trim())}`}`;
-  const run = () => call("AdminService/AlterTopic", { topic: { name }, ...isBack ? { removeConfigs: [key] } : { setConfigs: { [key]: value.trim() } } });
+  const plan = preview?.command === command ? preview.plan : undefined;
+  const run = async () => {
+    const request = { topic: { name }, ...isBack ? { removeConfigs: [key] } : { setConfigs: { [key]: value.trim() } } };
+    const { deletionPlan } = plan ? {} : await call("AdminService/AlterTopic", { ...request, validateOnly: true });
+    if (!deletionPlan) return call("AdminService/AlterTopic", { ...request, allowDeletion: !!plan });
+    setPreview({ command, plan: deletionPlan });
+    return STAYS;
+  };
   const shown = configText({ name: key, value: value.trim() });
-  return html`<${Dialog} title=${`Change a setting of ${name}`} action=${isBack ? "Back to the default" : "Change it"} isReady=${isBack || value.trim() !== now.value && value.trim() !== ""} command=${command} run=${run} onClose=${onClose}>
+  // The key remounts the dialog when a plan appears, which moves the focus to "Cancel": pressing Enter twice deletes nothing.
+  return html`<${Dialog} key=${preview?.command} title=${`Change a setting of ${name}`} action=${plan ? "Change it and delete records" : isBack ? "Back to the default" : "Change it"} isHarm=${!!plan}
+      isReady=${isBack || value.trim() !== now.value && value.trim() !== ""} command=${plan ? `${command} --yes` : command} run=${run} onClose=${onClose}>
     <label>Setting <select value=${key} onChange=${e => choose(e.target.value)}>${configs.map(each => html`<option value=${each.name}>${each.name}</option>`)}</select></label>
     <p>${now.description}</p>
     <label>Value ${shown && shown !== value.trim() ? html`<small>that is ${shown}</small>` : ""}<input value=${value} autocomplete="off" spellcheck="false" onInput=${e => setValue(e.target.value)}/></label>
-    <p class="soft">${now.defaultValue ? `The default is ${now.defaultValue}${configText({ name: key, value: now.defaultValue }) === now.defaultValue ? "" : `, ${configText({ name: key, value: now.defaultValue })}`}.` : ""}${isOwn ? " An empty field goes back to it." : ""}</p>
+    <p class="soft">${now.defaultValue ? `The default is ${now.defaultValue}${configText({ name: key, value: now.defaultValue }) === now.defaultValue ? "" : `, ${configText({ name: key, value: now.defaultValue })}`}.` : ""}${isOwn ? " An empty field goes back to the cluster's value." : ""}</p>
+    ${plan && html`<${DeletionPlan} plan=${plan}/>`}
   </>`;
 }
 

@@ -2,9 +2,12 @@
 package dev.weir.broker;
 
 import dev.weir.broker.StopOrder.Part;
+import dev.weir.broker.admin.LocalStorage;
+import dev.weir.broker.admin.RetentionMonitor;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
+import dev.weir.broker.config.Voter;
 import dev.weir.broker.controller.ProcessIdentity;
 import dev.weir.broker.dns.PeerNameRefresher;
 import dev.weir.broker.group.GroupCoordinators;
@@ -22,6 +25,7 @@ import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.limits.NodeState;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AssignedOffset;
+import dev.weir.broker.metadata.FileConfigReporter;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIds;
 import dev.weir.broker.metadata.ReplicaAssigner;
@@ -218,7 +222,14 @@ public final class BrokerNode implements AutoCloseable {
         links.readFrom(new CopyReads(forwarding(metadata.channels(), replication))::read);
         NodeGauges.register(
                 metrics, new NodeGauges.Sources(state, data, source, followed, workAge, gc));
-        services = services(data, source, forwarding(metadata.channels(), replication), workAge);
+        var retention = new RetentionMonitor(config, data, problems);
+        services =
+                services(
+                        data,
+                        retention,
+                        source,
+                        forwarding(metadata.channels(), replication),
+                        workAge);
         parts.add(Part.SERVICES, services::close);
         NodeGauges.registerBudgets(metrics, services.budgets());
         parts.add(Part.PEER_NAMES, PeerNameRefresher.start(source));
@@ -227,7 +238,7 @@ public final class BrokerNode implements AutoCloseable {
         var internal = internalServices(metadata, services, replication);
         internal.add(identity(data, metadata));
         listen(loops, internal, services, source, workAge);
-        membership = join(data, metadata, workAge, requests);
+        membership = join(data, retention, metadata, workAge, requests);
         var _ = membership.live().thenRun(this::ready);
     }
 
@@ -297,7 +308,11 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     private NodeServices services(
-            DataDirectories data, MetadataSource metadata, PeerChannels peers, WorkAge workAge) {
+            DataDirectories data,
+            RetentionMonitor retention,
+            MetadataSource metadata,
+            PeerChannels peers,
+            WorkAge workAge) {
         var incarnation = data.start().incarnation();
         var producerIds =
                 new ProducerIds(
@@ -329,6 +344,7 @@ public final class BrokerNode implements AutoCloseable {
                         metadata,
                         peers,
                         data.partitions(),
+                        new LocalStorage(data, retention::checkOrphans),
                         followed,
                         data::oldestFlushMs,
                         workAge,
@@ -359,15 +375,29 @@ public final class BrokerNode implements AutoCloseable {
     /// Begins to become a live broker of the cluster: registered, its partitions open, unfenced.
     private ClusterMembership join(
             DataDirectories data,
+            RetentionMonitor retention,
             NodeMetadata metadata,
             WorkAge workAge,
             ControllerRequests requests) {
         var source = metadata.source();
         var joined = new CompletableFuture<ClusterMembership>();
+        var reporter =
+                new FileConfigReporter(
+                        source.gateway(),
+                        config.nodeId(),
+                        config.quorumVoters().stream().map(Voter::nodeId).toList(),
+                        config.dynamicDefaults());
+        parts.add(Part.CONFIG_REPORTER, reporter::close);
+        Consumer<ClusterImage> onApplied =
+                image -> {
+                    retention.onImage(image);
+                    reporter.onImage(image);
+                };
         var feed =
                 new ReplicaFeed(
                         source,
-                        fromOffset -> follower(data, fromOffset, joined.join()::followed),
+                        fromOffset ->
+                                follower(data, fromOffset, onApplied, joined.join()::followed),
                         halt);
         parts.add(Part.FEED, feed::close);
         var settings =
@@ -399,13 +429,17 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     private ReplicaAssigner follower(
-            DataDirectories data, long fromOffset, Consumer<ClusterImage> onFollowed) {
+            DataDirectories data,
+            long fromOffset,
+            Consumer<ClusterImage> onApplied,
+            Consumer<ClusterImage> onFollowed) {
         return new ReplicaAssigner(
                 config.nodeId(),
                 config.dynamicDefaults(),
                 data.partitions(),
                 fromOffset,
                 image -> {
+                    onApplied.accept(image);
                     followed.advance(image.offset());
                     onFollowed.accept(image);
                 });

@@ -2,7 +2,9 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminRoom;
+import dev.weir.broker.admin.DeletionAdminService;
 import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.admin.NodeStorage;
 import dev.weir.broker.admin.QuorumReplication;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupAdmin;
@@ -18,7 +20,9 @@ import dev.weir.broker.grpc.admin.ExplainContext;
 import dev.weir.broker.grpc.admin.ExplainService;
 import dev.weir.broker.grpc.admin.MetadataContext;
 import dev.weir.broker.grpc.admin.MetadataService;
+import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
 import dev.weir.broker.grpc.admin.QuorumQueries;
+import dev.weir.broker.grpc.admin.RemoteStorage;
 import dev.weir.broker.grpc.admin.TopicViews;
 import dev.weir.broker.grpc.fetch.FetchService;
 import dev.weir.broker.grpc.group.ConsumeStreams;
@@ -105,6 +109,7 @@ public final class NodeServices implements AutoCloseable {
     /// @param metadata image, past, controller
     /// @param peers ways to other nodes
     /// @param partitions the node's replicas
+    /// @param storage the node's files
     /// @param followed how far the replicas follow the image
     /// @param oldestFlushMs age of the oldest flush under way, in milliseconds; 0 if there is none
     /// @param oldestWorkMs age of the oldest flush or queued task, in milliseconds
@@ -119,6 +124,7 @@ public final class NodeServices implements AutoCloseable {
             MetadataSource metadata,
             PeerChannels peers,
             PartitionRegistry partitions,
+            NodeStorage storage,
             AssignedOffset followed,
             LongSupplier oldestFlushMs,
             LongSupplier oldestWorkMs,
@@ -231,6 +237,16 @@ public final class NodeServices implements AutoCloseable {
                         limits,
                         configs,
                         new LeaderOffsets(forwarding, parts.partitions()));
+        var deletions =
+                new DeletionAdminService(
+                        parts.metadata(),
+                        access,
+                        configs,
+                        adminRoom,
+                        (nodeId, timeoutMs) ->
+                                nodeId == parts.identity().nodeId()
+                                        ? parts.storage()
+                                        : new RemoteStorage(parts.peers(), nodeId, timeoutMs));
         var groupRoutes = new GroupRoutes(parts.groups(), parts.metadata(), forwarding, access);
         var groupAdmin = new GroupAdmin(groupRoutes, router, new NodeGroups(parts.peers()));
         var explain =
@@ -298,6 +314,9 @@ public final class NodeServices implements AutoCloseable {
                         StreamBindings.bind(new FetchService(fetchForNodes)),
                         new ExplainService(explain.countedBy(forNodes), survey.health()::health)
                                 .bindService(),
+                        new NodeStorageGrpcHandler(
+                                        parts.storage(), new UnaryCalls("admin", admin, forNodes))
+                                .bindService(),
                         new NodeSurveyService(
                                         parts.identity().nodeId(),
                                         parts.metadata(),
@@ -316,7 +335,7 @@ public final class NodeServices implements AutoCloseable {
                         StreamBindings.bind(new FetchService(fetch)),
                         new MetadataService(metadata, parts.identity(), topics, inquiry)
                                 .bindService(),
-                        new AdminService(metadata, topics, adminRoom).bindService(),
+                        new AdminService(metadata, topics, adminRoom, deletions).bindService(),
                         new ExplainService(explain, survey.health()::health).bindService(),
                         new SurveyService(survey.room(), survey.health(), inquiry, surveyCalls)
                                 .bindService());

@@ -15,6 +15,7 @@ final class StopOrder {
     /// What there is to close, the first one first.
     enum Part {
         FEED,
+        CONFIG_REPORTER,
         LISTENER,
         METRICS_ENDPOINT,
         CONSOLE,

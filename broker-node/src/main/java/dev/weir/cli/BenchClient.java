@@ -34,6 +34,7 @@ abstract class BenchClient extends ClientCommand {
 
     @Option(
             names = "--record-size",
+            converter = Units.Bytes.class,
             paramLabel = "BYTES",
             defaultValue = "1024",
             description = "Of a record's value. Default: ${DEFAULT-VALUE}.")

@@ -62,6 +62,7 @@ final class BenchLatency extends BenchClient {
 
     @Option(
             names = "--seconds",
+            converter = Units.Seconds.class,
             paramLabel = "S",
             defaultValue = "0",
             description = "Instead of --records: how long to measure, after the warm-up.")
@@ -69,6 +70,7 @@ final class BenchLatency extends BenchClient {
 
     @Option(
             names = "--warm-up-seconds",
+            converter = Units.Seconds.class,
             paramLabel = "S",
             defaultValue = "0",
             description = "Records due in them are not counted. Default: ${DEFAULT-VALUE}.")
@@ -83,6 +85,7 @@ final class BenchLatency extends BenchClient {
 
     @Option(
             names = "--linger-ms",
+            converter = Units.Millis.class,
             paramLabel = "MS",
             defaultValue = "0",
             description = "Default: ${DEFAULT-VALUE}.")

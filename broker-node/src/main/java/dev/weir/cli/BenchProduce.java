@@ -49,6 +49,7 @@ final class BenchProduce extends BenchClient {
 
     @Option(
             names = "--linger-ms",
+            converter = Units.Millis.class,
             paramLabel = "MS",
             defaultValue = "5",
             description = "Default: ${DEFAULT-VALUE}.")
@@ -56,6 +57,7 @@ final class BenchProduce extends BenchClient {
 
     @Option(
             names = "--batch-bytes",
+            converter = Units.Bytes.class,
             paramLabel = "BYTES",
             defaultValue = "262144",
             description = "Default: ${DEFAULT-VALUE}.")

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.client.ConfigScope;
 import dev.weir.client.ConfigValue;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.Secret;
+import dev.weir.metadata.config.Unit;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,7 +28,9 @@ import java.util.stream.Stream;
 @Command(
         name = "broker",
         mixinStandardHelpOptions = true,
-        description = "Shows and changes one node's dynamic configuration.")
+        description =
+                "Shows and changes one node's dynamic configuration, and deletes its orphaned"
+                    + " partitions.")
 final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
 
     /// The key that keeps leaderships off a node.
@@ -38,7 +43,9 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
     @Override
     public List<Subcommand> subcommands() {
         return List.of(
-                new Subcommand("describe", Describe::new), new Subcommand("alter", Alter::new));
+                new Subcommand("describe", Describe::new),
+                new Subcommand("alter", Alter::new),
+                new Subcommand("delete-orphans", DeleteOrphansCommand::new));
     }
 
     @Override
@@ -65,7 +72,13 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                 out().println(Json.object().put("node", nodeId).put("configs", json));
                 return;
             }
-            configs.forEach(config -> out().println(config.name() + "=" + displayed(config)));
+            configs.forEach(
+                    config ->
+                            out().println(
+                                            config.name()
+                                                    + "="
+                                                    + Unit.describe(
+                                                            config.name(), displayed(config))));
         }
 
         private static String displayed(ConfigValue config) {
@@ -81,7 +94,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
             footer = {
                 "",
                 "Examples:",
-                "  weir broker alter 1 --config segment.ms=86400000",
+                "  weir broker alter 1 --config segment.ms=1d",
                 "  weir broker alter 1 --remove-config segment.ms"
             })
     static final class Alter extends ClientCommand {
@@ -91,7 +104,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
         @Option(
                 names = "--config",
                 paramLabel = "KEY=VALUE",
-                description = "See docs/configuration.md.")
+                description = TopicCommand.CONFIG_HELP)
         private Map<String, String> configs = new LinkedHashMap<>();
 
         @Option(
@@ -99,6 +112,8 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                 paramLabel = "KEY",
                 description = "Back to what holds for the whole cluster.")
         private List<String> removed = List.of();
+
+        @Mixin private Confirmation confirmation = new Confirmation();
 
         @Override
         String invalidConfigHint() {
@@ -115,10 +130,25 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
             if (configs.isEmpty() && removed.isEmpty()) {
                 throw new CommandFailure("nothing to change: give --config or --remove-config");
             }
-            var offset =
-                    client.admin().alterConfigs(new ConfigScope.Broker(nodeId), configs, removed);
+            var scope = new ConfigScope.Broker(nodeId);
+            new PlannedChange<>(
+                            this,
+                            confirmation,
+                            mode -> client.admin().alterConfigs(scope, configs, removed, mode),
+                            AlterConfigsResponse::getDeletionPlan)
+                    .run()
+                    .ifPresent(this::report);
+        }
+
+        private void report(AlterConfigsResponse response) {
             if (wantsJson()) {
-                out().println(Json.object().put("node", nodeId).put("metadataOffset", offset));
+                out().println(
+                                Json.object()
+                                        .put("node", nodeId)
+                                        .put("metadataOffset", response.getMetadataOffset())
+                                        .put(
+                                                "deletionPlan",
+                                                PlannedChange.json(response.getDeletionPlan())));
             } else {
                 out().printf("altered node %d%n", nodeId);
             }

@@ -217,6 +217,9 @@ abstract class ClientCommand implements Callable<Integer> {
                                     + " command again to go on with what has its name now";
                     case "UNKNOWN_GROUP" -> ": 'weir group list' shows those there are";
                     case "GROUP_NOT_EMPTY" -> ": 'weir group describe' shows them";
+                    case "DELETION_NOT_CONFIRMED" ->
+                            ": use --dry-run and --yes of 'weir topic alter' or 'weir cluster"
+                                + " config'";
                     case "INVALID_CONFIG" -> ": " + invalidConfigHint();
                     default -> "";
                 };

@@ -49,6 +49,7 @@ final class ClusterChanges {
 
         @Option(
                 names = "--timeout",
+                converter = Units.Seconds.class,
                 paramLabel = "SECONDS",
                 defaultValue = "60",
                 description = "How long its node may take to answer. Default: ${DEFAULT-VALUE}.")

@@ -35,6 +35,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
         return List.of(
                 new Subcommand("describe", Describe::new),
                 new Subcommand("health", HealthCommand::new),
+                new Subcommand("config", ClusterConfigCommand::new),
                 new Subcommand("quorum", Quorum::new),
                 new Subcommand("metadata", Metadata::new),
                 new Subcommand("history", HistoryCommand::new),

@@ -3,6 +3,9 @@ package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.log.PartitionId;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.metadata.quorum.MetadataQuorum;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +18,7 @@ import picocli.CommandLine.Spec;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /// `weir format`: gives a node its identity.
 @Command(
@@ -71,7 +75,11 @@ final class FormatCommand implements Callable<Integer> {
     public Integer call() {
         var config = BrokerConfig.load(file);
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
+        boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
         var voter = NodeFormat.format(config, clusterId);
+        if (isMetadataNew) {
+            warnAboutRecords(config);
+        }
         var out = spec.commandLine().getOut();
         // A broker outside of the quorum has no entry: in quorum.voters it would be waited for.
         var isVoter = !config.isOutsideOfQuorum();
@@ -94,6 +102,32 @@ final class FormatCommand implements Callable<Integer> {
                 .getErr()
                 .printf("formatted %s for node %d%n", config.dataDir(), config.nodeId());
         return 0;
+    }
+
+    /// Replacing one voter's metadata disk is routine, and cannot be told from reformatting all of
+    /// them.
+    private void warnAboutRecords(BrokerConfig config) {
+        var disk = new RealDisk();
+        long partitions =
+                Stream.concat(Stream.of(config.dataDir()), config.logDirs().stream())
+                        .filter(disk::isDirectory)
+                        .flatMap(directory -> disk.list(directory).stream())
+                        .filter(
+                                entry ->
+                                        PartitionId.ofDirectoryName(
+                                                        String.valueOf(entry.getFileName()))
+                                                .isPresent())
+                        .count();
+        if (partitions > 0) {
+            spec.commandLine()
+                    .getErr()
+                    .printf(
+                            "warning: this node holds the records of %d partition(s), but its"
+                                + " metadata is now empty. They are served only if it joins a"
+                                + " quorum that still has the cluster's metadata. Otherwise they"
+                                + " are kept as orphaned partitions; see docs/runbook.md%n",
+                            partitions);
+        }
     }
 
     private UUID clusterId(@Nullable UUID configured) {

@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.client.ConfigScope;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.Unit;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -58,7 +59,12 @@ final class GroupConfigCommand extends ClientCommand {
             return;
         }
         var table = new TextTable("KEY", "VALUE", "SOURCE");
-        values.forEach(value -> table.add(value.name(), value.value(), value.source()));
+        values.forEach(
+                value ->
+                        table.add(
+                                value.name(),
+                                Unit.describe(value.name(), value.value()),
+                                value.source()));
         table.print(out());
     }
 }

@@ -46,6 +46,7 @@ final class HealthCommand extends ClientCommand {
 
     @Option(
             names = "--timeout",
+            converter = Units.Seconds.class,
             paramLabel = "SECONDS",
             defaultValue = "300",
             description = "How long --wait waits. Default: ${DEFAULT-VALUE}.")

@@ -38,7 +38,10 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
 
     @Override
     public List<Subcommand> subcommands() {
-        return List.of(new Subcommand("dump", Dump::new), new Subcommand("verify", Verify::new));
+        return List.of(
+                new Subcommand("dump", Dump::new),
+                new Subcommand("verify", Verify::new),
+                new Subcommand("restore", LogRestoreCommand::new));
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.client.AlteredTopic;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReplicaUsage;
@@ -8,11 +9,13 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.Unit;
 
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -34,6 +37,9 @@ import java.util.concurrent.Callable;
 final class TopicCommand implements Callable<Integer>, Subcommand.Group {
 
     static final String LIST = "'weir topic list' shows those there are";
+    static final String CONFIG_HELP =
+            "Sets a key of docs/configuration.md. Durations and sizes may have a unit: 30m, 12h,"
+                + " 7d, 10GiB.";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -66,7 +72,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 "Examples:",
                 "  weir topic create orders --partitions 6",
                 "  weir topic create audit --config durability=fsync --config"
-                        + " segment.bytes=67108864"
+                        + " segment.bytes=64MiB"
             })
     static final class Create extends ClientCommand {
         @Parameters(paramLabel = "TOPIC", description = "Letters, digits, '.', '_' and '-'.")
@@ -84,10 +90,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 description = "Default: 3, or the number of nodes if there are fewer.")
         private @Nullable Integer replicationFactor;
 
-        @Option(
-                names = "--config",
-                paramLabel = "KEY=VALUE",
-                description = "See docs/configuration.md.")
+        @Option(names = "--config", paramLabel = "KEY=VALUE", description = CONFIG_HELP)
         private Map<String, String> configs = new LinkedHashMap<>();
 
         @Option(
@@ -199,7 +202,11 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             for (var config : topic.configs()) {
                 var effect = ConfigKeys.isKept(config.name()) ? ", kept without effect" : "";
                 out.printf(
-                        "%s=%s (%s%s)%n", config.name(), config.value(), config.source(), effect);
+                        "%s=%s (%s%s)%n",
+                        config.name(),
+                        Unit.describe(config.name(), config.value()),
+                        config.source(),
+                        effect);
             }
         }
     }
@@ -212,6 +219,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 "",
                 "Examples:",
                 "  weir topic alter orders --partitions 12",
+                "  weir topic alter orders --config retention.ms=3d --dry-run",
                 "  weir topic alter orders --config durability=replicated --remove-config"
                         + " segment.bytes"
             })
@@ -235,10 +243,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 description = "The new total; never less.")
         private @Nullable Integer partitions;
 
-        @Option(
-                names = "--config",
-                paramLabel = "KEY=VALUE",
-                description = "See docs/configuration.md.")
+        @Option(names = "--config", paramLabel = "KEY=VALUE", description = CONFIG_HELP)
         private Map<String, String> configs = new LinkedHashMap<>();
 
         @Option(
@@ -247,23 +252,35 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 description = "Back to the default of the cluster.")
         private List<String> removed = List.of();
 
+        @Mixin private Confirmation confirmation = new Confirmation();
+
         @Override
         void run(WeirClient client) {
             if (partitions == null && configs.isEmpty() && removed.isEmpty()) {
                 throw new CommandFailure(
                         "nothing to change: give --partitions, --config or --remove-config");
             }
-            var altered =
-                    client.admin()
-                            .alterTopic(
-                                    topic,
-                                    new TopicChange(
-                                            atLeastOne("--partitions", partitions),
-                                            configs,
-                                            removed),
-                                    false);
+            var change = new TopicChange(atLeastOne("--partitions", partitions), configs, removed);
+            new PlannedChange<>(
+                            this,
+                            confirmation,
+                            mode -> client.admin().alterTopic(topic, change, mode),
+                            AlteredTopic::deletionPlan)
+                    .run()
+                    .ifPresent(this::report);
+        }
+
+        private void report(AlteredTopic altered) {
             altered.warnings().forEach(warning -> err().println("warning: " + warning));
-            print(this, altered.topic(), "altered");
+            if (wantsJson()) {
+                out().println(
+                                json(altered.topic())
+                                        .put(
+                                                "deletionPlan",
+                                                PlannedChange.json(altered.deletionPlan())));
+            } else {
+                print(this, altered.topic(), "altered");
+            }
         }
     }
 

@@ -55,16 +55,16 @@ class RoomsTest {
                     // Capabilities.
                     "produce: error limits metrics routing security",
                     "fetch: error limits routing security",
-                    "admin: config error limits metadata metrics routing security",
+                    "admin: config error limits metadata metrics problem routing security",
                     "group: error limits metadata routing security",
                     "resend: error fetch",
                     "explain: group",
                     "survey: admin error explain group limits metadata metrics problem routing"
-                        + " security",
+                            + " security",
                     "health: admin explain group metadata problem security survey",
                     // Doors.
                     "grpc: admin config error explain fetch group health limits metadata metrics"
-                        + " net problem produce routing security survey GRPC",
+                            + " net problem produce routing security survey GRPC",
                     "console: error fetch limits metadata net resend security GRPC",
                     "kafka: admin config dns error explain fetch group limits metadata metrics net"
                             + " produce routing security");

@@ -59,7 +59,7 @@ public final class ThreeNodes implements AutoCloseable {
     }
 
     /// The same, with overrides by node id.
-    static ThreeNodes format(
+    public static ThreeNodes format(
             Path directory, IntFunction<Map<String, String>> overrides, String voterHost) {
         var cluster = new ThreeNodes();
         var clusterId = UUID.randomUUID();

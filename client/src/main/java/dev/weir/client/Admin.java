@@ -5,10 +5,12 @@ import dev.weir.api.v1.AddVoterRequest;
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import dev.weir.api.v1.AlterConfigsRequest;
+import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.DeleteTopicRequest;
 import dev.weir.api.v1.DescribeClusterRequest;
@@ -40,6 +42,7 @@ import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc.MetadataServiceBlockingStub;
+import dev.weir.api.v1.OrphanedPartition;
 import dev.weir.api.v1.PartitionRef;
 import dev.weir.api.v1.PastChange;
 import dev.weir.api.v1.RecordsToDelete;
@@ -97,22 +100,31 @@ public final class Admin {
         return change(stub -> stub.deleteTopic(request)).getMetadataOffset();
     }
 
-    /// Adds partitions, sets and removes configs.
+    /// Adds partitions, sets and removes configs, with [AlterMode#KEEP_RECORDS].
     ///
     /// @param validateOnly checks everything and changes nothing
     public AlteredTopic alterTopic(String name, TopicChange change, boolean validateOnly) {
+        return alterTopic(
+                name, change, validateOnly ? AlterMode.VALIDATE_ONLY : AlterMode.KEEP_RECORDS);
+    }
+
+    /// Adds partitions, sets and removes configs. Durations and sizes may have a unit, such as
+    /// `7d`.
+    public AlteredTopic alterTopic(String name, TopicChange change, AlterMode mode) {
         var request =
                 AlterTopicRequest.newBuilder()
                         .setTopic(Descriptions.topicRef(name))
                         .setPartitions(change.partitions())
                         .putAllSetConfigs(change.setConfigs())
                         .addAllRemoveConfigs(change.removeConfigs())
-                        .setValidateOnly(validateOnly)
+                        .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
+                        .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
         var response = change(stub -> stub.alterTopic(request));
         return new AlteredTopic(
                 Descriptions.topic(response.getTopic(), response.getMetadataOffset()),
-                List.copyOf(response.getWarningsList()));
+                List.copyOf(response.getWarningsList()),
+                response.getDeletionPlan());
     }
 
     /// Deletes the oldest records of partitions. They never come back, whoever leads later; records
@@ -173,17 +185,44 @@ public final class Admin {
         return response.getConfigsList().stream().map(Descriptions::config).toList();
     }
 
-    /// Sets and removes configuration keys of a scope, all or nothing.
+    /// Sets and removes configuration keys of a scope, all or nothing, with
+    /// [AlterMode#KEEP_RECORDS].
     ///
     /// @return metadata offset of the change
     public long alterConfigs(ConfigScope scope, Map<String, String> set, List<String> remove) {
+        return alterConfigs(scope, set, remove, AlterMode.KEEP_RECORDS).getMetadataOffset();
+    }
+
+    /// Sets and removes configuration keys of a scope, all or nothing.
+    ///
+    /// @return the metadata offset of the change, and the stored records that it deletes
+    public AlterConfigsResponse alterConfigs(
+            ConfigScope scope, Map<String, String> set, List<String> remove, AlterMode mode) {
         var request =
                 AlterConfigsRequest.newBuilder()
                         .setScope(Descriptions.scope(scope))
                         .putAllSet(set)
                         .addAllRemove(remove)
+                        .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
+                        .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        return change(stub -> stub.alterConfigs(request)).getMetadataOffset();
+        return change(stub -> stub.alterConfigs(request));
+    }
+
+    /// Lists, and optionally deletes, the partition directories of a node that belong to earlier
+    /// metadata.
+    ///
+    /// @param topicIds the topics to select; empty selects all
+    /// @param allowDeletion whether to delete them, which cannot be undone
+    public List<OrphanedPartition> deleteOrphanedPartitions(
+            int nodeId, List<String> topicIds, boolean allowDeletion) {
+        var request =
+                DeleteOrphanedPartitionsRequest.newBuilder()
+                        .setNodeId(nodeId)
+                        .addAllTopicIds(topicIds)
+                        .setAllowDeletion(allowDeletion)
+                        .build();
+        return change(stub -> stub.deleteOrphanedPartitions(request)).getPartitionsList();
     }
 
     /// The nodes, as the metadata have them.

@@ -23,6 +23,15 @@ public record Retention(long ageMs, long bytes) {
         }
     }
 
+    /// Returns the leading segments that this retention would delete at the wall time `nowMs` if
+    /// all records were committed.
+    ///
+    /// @param segments lowest first
+    public List<SegmentInfo> expiredSegments(List<SegmentInfo> segments, long nowMs) {
+        long start = startOffset(segments, Long.MIN_VALUE, Long.MAX_VALUE, nowMs);
+        return segments.stream().takeWhile(segment -> segment.endOffset() <= start).toList();
+    }
+
     /// Where a log may begin now. Decides only.
     ///
     /// @param segments lowest first

@@ -3,6 +3,7 @@ package dev.weir.replica;
 
 import dev.weir.log.PartitionId;
 import dev.weir.log.producer.ActiveProducer;
+import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.core.OffsetContent;
 import dev.weir.replica.core.OffsetQuestion;
 import dev.weir.replica.core.ReplicaReport;
@@ -67,6 +68,11 @@ public interface Partition {
 
     /// Its [Usage]; empty if the log cannot be opened.
     default CompletableFuture<Optional<Usage>> usage() {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /// Returns the segments of the log, lowest first, or empty if the log cannot be opened.
+    default CompletableFuture<Optional<List<SegmentInfo>>> segments() {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 

@@ -26,7 +26,12 @@ public final class KafkaErrors {
             case UNKNOWN_TOPIC_OR_PARTITION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case UNKNOWN_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
             case UNKNOWN_BROKER -> Errors.BROKER_ID_NOT_REGISTERED;
-            case BROKER_IN_USE, POLICY_VIOLATION, PARTITION_LIMIT -> Errors.POLICY_VIOLATION;
+            case BROKER_IN_USE,
+                    POLICY_VIOLATION,
+                    DELETION_NOT_CONFIRMED,
+                    NODE_UNREACHABLE,
+                    PARTITION_LIMIT ->
+                    Errors.POLICY_VIOLATION;
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
             case MESSAGE_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;

@@ -80,6 +80,13 @@ class RetentionTest {
                                     .putSetConfigs("retention.ms", "-1")
                                     .build());
             assertThat(client.append(topic, batch("c")).getBaseOffset()).isEqualTo(2);
+            var unconfirmed =
+                    AlterTopicRequest.newBuilder()
+                            .setTopic(topic)
+                            .putSetConfigs("retention.bytes", "0")
+                            .build();
+            assertThat(refusal(() -> client.admin().alterTopic(unconfirmed)).reason())
+                    .isEqualTo(ErrorReason.DELETION_NOT_CONFIRMED);
             node.restart();
             var kept = new ApiClient(node.channel()).readAll(topic);
             assertThat(kept.getLogStartOffset()).isEqualTo(2);

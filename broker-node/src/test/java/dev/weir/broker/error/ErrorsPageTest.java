@@ -51,6 +51,12 @@ class ErrorsPageTest {
                             ErrorReason.INTERNAL_ERROR,
                             "a defect that is known would be mended"));
 
+    static {
+        NOT_SHOWN_BY_ONE_NODE.put(
+                ErrorReason.NODE_UNREACHABLE,
+                "it needs a second node that is down; see RetentionCommandsTest");
+    }
+
     @Test
     void thePageOfErrorsIsTheCodes() throws IOException {
         GeneratedPage.check("errors.md", ErrorsPage.text());

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
+import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigScope;
 import dev.weir.client.NewTopic;
@@ -179,7 +180,8 @@ class MigrationTest {
                     .alterConfigs(
                             new ConfigScope.Cluster(),
                             Map.of(),
-                            List.of("retention.ms", "retention.bytes"));
+                            List.of("retention.ms", "retention.bytes"),
+                            AlterMode.ALLOW_DELETION);
         }
     }
 
@@ -201,7 +203,7 @@ class MigrationTest {
                                         "message.timestamp.before.max.ms",
                                         "3600000"),
                                 List.of()),
-                        false);
+                        AlterMode.ALLOW_DELETION);
 
         try (var migration = migration()) {
             migration.start(migration.plan("aged"::equals));
@@ -221,7 +223,7 @@ class MigrationTest {
             producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>("keyless", "v"));
         }
         var compact = new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of());
-        there.admin().alterTopic("keyless", compact, false);
+        there.admin().alterTopic("keyless", compact, AlterMode.ALLOW_DELETION);
 
         try (var migration = migration()) {
             migration.start(migration.plan("keyless"::equals));

@@ -102,7 +102,7 @@ public final class ConfigAdmin {
                 new ControllerCommand.AlterConfigs(target, values, isCheck), Done.class, caller);
     }
 
-    private ConfigScope target(Scope scope, Caller caller) {
+    ConfigScope target(Scope scope, Caller caller) {
         var image = metadata.image();
         return switch (scope) {
             case Scope.Cluster() -> {
@@ -132,7 +132,7 @@ public final class ConfigAdmin {
         access.requireGroup(caller, operation, name);
     }
 
-    private static void requireBroker(ClusterImage image, int nodeId) {
+    static void requireBroker(ClusterImage image, int nodeId) {
         if (image.brokers().broker(nodeId).isEmpty()) {
             throw new ApiException(
                     ApiError.of(ErrorReason.UNKNOWN_BROKER, "there is no broker " + nodeId));

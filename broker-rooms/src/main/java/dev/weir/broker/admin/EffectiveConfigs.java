@@ -87,8 +87,7 @@ public record EffectiveConfigs(BrokerConfig config) {
         var topicId = new UUID(0, 0);
         var scope = new ConfigScope.Topic(topicId);
         var set = new ConfigsImage(image.configs().byScope().plus(scope, TreePMap.from(own)));
-        var resolver = new ConfigResolver(set, config.nodeId(), config.dynamicDefaults());
-        return ofTopic(resolver, topicId, replicas);
+        return ofTopic(resolver(image.withConfigs(set)), topicId, replicas);
     }
 
     /// Returns this node's `num.partitions`.
@@ -177,8 +176,7 @@ public record EffectiveConfigs(BrokerConfig config) {
     }
 
     private ConfigResolver resolver(ClusterImage image, int nodeId) {
-        var file = nodeId == config.nodeId() ? config.dynamicDefaults() : Map.<String, String>of();
-        return new ConfigResolver(image.configs(), nodeId, file);
+        return new ConfigResolver(image, nodeId, config.dynamicDefaults());
     }
 
     private static List<ConfigValue> values(Level level, Function<ConfigKey, Resolved> resolve) {

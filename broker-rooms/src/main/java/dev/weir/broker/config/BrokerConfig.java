@@ -4,6 +4,7 @@ package dev.weir.broker.config;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.NearestName;
 import dev.weir.metadata.config.Secret;
+import dev.weir.metadata.config.Unit;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +23,8 @@ import java.util.function.Supplier;
 /// A node's static configuration: checked, complete, immutable.
 ///
 /// Strict: an unknown key, a missing one, a bad value or a key set twice is a [ConfigException]
-/// that names file, line, key and cure. Precedence of the dynamic keys is topic over broker over
-/// cluster over this file; what the file says about them is in [#dynamicDefaults].
+/// that names file, line, key and cure. Topic defaults in the file, [#dynamicDefaults], only
+/// initialize the cluster's values. Durations and sizes may have a unit, such as `7d` or `10GiB`.
 public final class BrokerConfig {
 
     private final Map<BrokerConfigKey<?>, Object> values;
@@ -250,7 +251,8 @@ public final class BrokerConfig {
 
         private Object parse(BrokerConfigKey<?> key, ConfigFile.Entry entry) {
             try {
-                return absolute(key.type().parser().apply(entry.text()));
+                return absolute(
+                        key.type().parser().apply(Unit.normalize(key.name(), entry.text())));
             } catch (IllegalArgumentException e) {
                 throw new ConfigException(
                         "%s: %s=%s: %s; it takes %s"
@@ -275,18 +277,23 @@ public final class BrokerConfig {
         }
 
         private String checkDynamic(String name, ConfigFile.Entry entry) {
-            DynamicKeys.problem(name, entry.text())
-                    .ifPresent(
-                            problem -> {
-                                throw new ConfigException(
-                                        "%s: %s=%s: %s"
-                                                .formatted(
-                                                        at(entry),
-                                                        name,
-                                                        Escape.quote(entry.text()),
-                                                        problem));
-                            });
-            return entry.text();
+            try {
+                var value = Unit.normalize(name, entry.text());
+                var problem = DynamicKeys.problem(name, value);
+                if (problem.isPresent()) {
+                    throw new IllegalArgumentException(problem.get());
+                }
+                return value;
+            } catch (IllegalArgumentException e) {
+                throw new ConfigException(
+                        "%s: %s=%s: %s"
+                                .formatted(
+                                        at(entry),
+                                        name,
+                                        Escape.quote(entry.text()),
+                                        e.getMessage()),
+                        e);
+            }
         }
 
         private ConfigException unknown(String name, ConfigFile.Entry entry) {

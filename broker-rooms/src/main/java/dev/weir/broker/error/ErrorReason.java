@@ -101,6 +101,17 @@ public enum ErrorReason {
             "The topic's `cleanup.policy` is `compact`: it keeps the last record of each key,"
                     + " however old it is.",
             "Send a record of the key without a value, or add `delete` to the policy."),
+    DELETION_NOT_CONFIRMED(
+            Retry.NO,
+            "The configuration change would delete stored records, or a partition leader could not"
+                + " report whether it would. Nothing was changed.",
+            "Review the `deletion_plan` that `validate_only` returns, then set `allow_deletion`"
+                + " (`--dry-run` and `--yes` on the command line)."),
+    NODE_UNREACHABLE(
+            Retry.NO,
+            "The request concerns the files of one node, which did not respond or could not carry"
+                + " it out.",
+            "Check that the node runs (`weir cluster describe`) and read its log, then retry."),
     METADATA_OFFSET_UNAVAILABLE(
             Retry.NO,
             "The metadata history does not reach back to this offset, or it was never written.",
@@ -242,7 +253,7 @@ public enum ErrorReason {
     NO_CONTROLLER(
             Retry.YES,
             "No controller is active now, or it did not respond to a request that is safe to"
-                + " retry.",
+                    + " retry.",
             "Repeat after the delay in `RetryInfo`."),
     CHANGE_OUTCOME_UNKNOWN(
             Retry.NO,

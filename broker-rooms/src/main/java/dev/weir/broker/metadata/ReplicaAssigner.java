@@ -2,6 +2,8 @@
 package dev.weir.broker.metadata;
 
 import dev.weir.log.PartitionId;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
@@ -79,10 +81,11 @@ public final class ReplicaAssigner {
     private List<ReplicaChange> changes(ClusterImage image) {
         var changes = new ArrayList<ReplicaChange>();
         var configsChanged = !image.configs().byScope().equals(current.configs().byScope());
+        var defaultsChanged = !defaults(image).equals(defaults(current));
         var brokers = changedBrokers(image);
         for (var topic : image.topics().all()) {
             var before = current.topics().topic(topic.topicId()).orElse(null);
-            var reconfigured = configsChanged && configsDiffer(topic, image);
+            var reconfigured = defaultsChanged || (configsChanged && configsDiffer(topic, image));
             if (topic != before || reconfigured || !brokers.isEmpty()) {
                 assigned(topic, reconfigured ? null : before, brokers, image, changes);
             }
@@ -112,11 +115,16 @@ public final class ReplicaAssigner {
         return changed;
     }
 
-    /// Cluster and broker values reach every topic.
+    /// The values that topics inherit, which also depend on which brokers are registered.
+    private List<String> defaults(ClusterImage image) {
+        var resolver = new ConfigResolver(image, nodeId, fileConfigs);
+        return TopicDefaults.keys().stream().map(key -> resolver.inherited(key).value()).toList();
+    }
+
+    /// Cluster values reach every topic.
     private boolean configsDiffer(TopicImage topic, ClusterImage image) {
         return differs(image, new ConfigScope.Topic(topic.topicId()))
-                || differs(image, new ConfigScope.Cluster())
-                || differs(image, new ConfigScope.Broker(nodeId));
+                || differs(image, new ConfigScope.Cluster());
     }
 
     private boolean differs(ClusterImage image, ConfigScope scope) {

@@ -16,8 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// What a topic's partitions on this node obey: the image's values over the file's over the
-/// defaults.
+/// The settings in effect for a topic's partitions, as [ConfigResolver] resolves them.
 ///
 /// @param partition for the replica
 /// @param log for its log
@@ -33,7 +32,7 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
             Map<String, String> file,
             UUID topicId,
             int replicationFactor) {
-        var resolver = new ConfigResolver(image.configs(), nodeId, file);
+        var resolver = new ConfigResolver(image, nodeId, file);
         var durability =
                 TopicRules.isFsync(image.configs(), topicId)
                         ? Durability.FSYNC

@@ -36,6 +36,8 @@ public final class StatusCodes {
                     VOTER_NOT_READY,
                     BROKER_IN_USE,
                     POLICY_VIOLATION,
+                    DELETION_NOT_CONFIRMED,
+                    NODE_UNREACHABLE,
                     NOT_LEADER,
                     FENCED_EPOCH,
                     OUT_OF_ORDER_SEQUENCE,

@@ -56,13 +56,18 @@ final class ConfigurationPage {
 
                 ## Keys that change while the cluster runs
 
-                Set them for a topic with `weir topic create|alter --config KEY=VALUE`; a line in the file is the lowest default:
-                topic over broker over cluster over file. For a node: `weir broker alter NODE --config KEY=VALUE`. The controller refuses bad
-                values. For the whole cluster there is no command yet:
+                These values are stored in the cluster's metadata, so all replicas of a topic use the same ones. The first that is set applies:
 
-                ```
-                grpcurl -plaintext -d '{"scope":{"cluster":true},"set":{"segment.ms":"86400000"}}' 127.0.0.1:9400 weir.v1.AdminService/AlterConfigs
-                ```
+                1. The topic's value: `weir topic create|alter TOPIC --config KEY=VALUE`.
+                2. The nodes' values: `weir broker alter NODE --config KEY=VALUE`. If nodes differ, the value that keeps the most records applies on all.
+                3. The cluster's value: `weir cluster config --config KEY=VALUE`.
+                4. The value that the cluster took from the files of its founding nodes (source `file`). Editing a file later changes nothing; see
+                   [topic defaults](operations.md#topic-defaults).
+                5. The default in the table.
+
+                In files, commands, the console and the gRPC API, a duration may end in `ms`, `s`, `m` (minutes), `h` or `d`, and a size in `B`, `KiB`, `MiB`,
+                `GiB` or `TiB`: `retention.ms=7d`, `retention.bytes=10GiB`. The number must be whole. Ambiguous units such as `M` and `GB` are rejected. Values are
+                stored as plain numbers, and Kafka's protocol accepts only those.
 
                 """);
         page.append(DynamicKeys.table());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.metadata.name.ConfigScope;
 
@@ -8,13 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Which value of a key counts: topic, then broker, then cluster, then the broker's file, then the
-/// default. Immutable; made anew for each image.
+/// Resolves the value in effect for a configuration key: topic, then brokers, then cluster, then
+/// the [TopicDefaults] from the founding nodes' files, then the built-in default. A topic's value
+/// is the same on every node. Immutable.
 ///
-/// @param configs the values that were set in the cluster
-/// @param nodeId the broker that asks
-/// @param file the broker's file defaults by key, checked when the file was read
-public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, String> file) {
+/// @param image the metadata
+/// @param nodeId the broker that [#forBroker] describes
+/// @param file this node's file defaults by key; used only until all founding nodes have reported
+public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String> file) {
 
     /// Where a value comes from.
     public enum Source {
@@ -26,7 +28,7 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
         BROKER,
         /// Set for the cluster.
         CLUSTER,
-        /// Set in the broker's file.
+        /// Set in a configuration file.
         FILE,
         /// Nobody set it.
         DEFAULT
@@ -49,7 +51,12 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
         file = Map.copyOf(file);
     }
 
-    /// The value that counts for a topic on this broker.
+    /// Returns the values that are stored in the metadata.
+    public ConfigsImage configs() {
+        return image.configs();
+    }
+
+    /// Returns the value in effect for a topic.
     ///
     /// @param key what is asked for
     /// @param topicId the topic
@@ -58,7 +65,7 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
         var resolved = configured(key, topicId, replicationFactor);
         if (key.name().equals(ConfigKeys.DURABILITY.name())
                 && !resolved.value().equals(ConfigKeys.FSYNC)
-                && TopicRules.flushesEveryRecord(configs, topicId)) {
+                && TopicRules.flushesEveryRecord(configs(), topicId)) {
             // The source is TOPIC only if the topic has a value that a client can remove.
             return new Resolved(
                     ConfigKeys.FSYNC,
@@ -68,19 +75,34 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
     }
 
     private Resolved configured(ConfigKey key, UUID topicId, int replicationFactor) {
-        return own(new ConfigScope.Topic(topicId), key, Source.TOPIC)
-                .or(() -> own(new ConfigScope.Broker(nodeId), key, Source.BROKER))
-                .or(() -> own(new ConfigScope.Cluster(), key, Source.CLUSTER))
-                .or(() -> ofFile(key))
-                .orElseGet(
-                        () ->
-                                new Resolved(
-                                        key.isDefaultDerived()
-                                                ? Integer.toString(
-                                                        TopicRules.defaultMinInsync(
-                                                                replicationFactor))
-                                                : key.defaultText(),
-                                        Source.DEFAULT));
+        var resolved =
+                own(new ConfigScope.Topic(topicId), key, Source.TOPIC)
+                        .orElseGet(() -> inherited(key));
+        return key.isDefaultDerived() && resolved.source() == Source.DEFAULT
+                ? new Resolved(
+                        Integer.toString(TopicRules.defaultMinInsync(replicationFactor)),
+                        Source.DEFAULT)
+                : resolved;
+    }
+
+    /// Returns the value of a topic that does not set `key`. Any replica can become the leader, so
+    /// if brokers have different values, the [TopicDefaults#safer] one applies to all of them.
+    public Resolved inherited(ConfigKey key) {
+        var cluster = forCluster(key);
+        if (!key.levels().contains(ConfigKey.Level.BROKER)) {
+            return cluster;
+        }
+        String safest = null;
+        boolean isClusterValueUsed = false;
+        for (var broker : image.brokers().all()) {
+            var own = configs().own(new ConfigScope.Broker(broker.nodeId()), key.name());
+            isClusterValueUsed |= own.isEmpty();
+            var value = own.orElse(cluster.value());
+            safest = safest == null ? value : TopicDefaults.safer(key, safest, value);
+        }
+        return safest == null || (isClusterValueUsed && safest.equals(cluster.value()))
+                ? cluster
+                : new Resolved(safest, Source.BROKER);
     }
 
     /// Returns a group's own value of one of the [GroupConfigKeys], or else the default.
@@ -89,26 +111,23 @@ public record ConfigResolver(ConfigsImage configs, int nodeId, Map<String, Strin
                 .orElseGet(() -> new Resolved(key.defaultText(), Source.DEFAULT));
     }
 
-    /// The value that counts for this broker where no topic says otherwise.
+    /// Returns the value that is set for this broker, or else the cluster's.
     public Resolved forBroker(ConfigKey key) {
         return own(new ConfigScope.Broker(nodeId), key, Source.BROKER)
-                .or(() -> own(new ConfigScope.Cluster(), key, Source.CLUSTER))
-                .or(() -> ofFile(key))
-                .orElseGet(() -> new Resolved(key.defaultText(), Source.DEFAULT));
+                .orElseGet(() -> forCluster(key));
     }
 
-    /// The value that counts in the cluster where no topic, broker or file says otherwise.
+    /// Returns the cluster's value, which applies unless a topic or broker overrides it.
     public Resolved forCluster(ConfigKey key) {
         return own(new ConfigScope.Cluster(), key, Source.CLUSTER)
+                .or(
+                        () ->
+                                TopicDefaults.value(image, key, file)
+                                        .map(value -> new Resolved(value, Source.FILE)))
                 .orElseGet(() -> new Resolved(key.defaultText(), Source.DEFAULT));
     }
 
     private Optional<Resolved> own(ConfigScope scope, ConfigKey key, Source source) {
-        return configs.own(scope, key.name()).map(value -> new Resolved(value, source));
-    }
-
-    private Optional<Resolved> ofFile(ConfigKey key) {
-        return Optional.ofNullable(file.get(key.name()))
-                .map(value -> new Resolved(value, Source.FILE));
+        return configs().own(scope, key.name()).map(value -> new Resolved(value, source));
     }
 }

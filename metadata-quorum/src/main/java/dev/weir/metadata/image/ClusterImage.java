@@ -82,6 +82,12 @@ public record ClusterImage(
         return replay.image(offset, activation);
     }
 
+    /// Returns this image with other configuration values, to evaluate a change before it is made.
+    public ClusterImage withConfigs(ConfigsImage other) {
+        return new ClusterImage(
+                offset, activation, features, topics, brokers, other, nextProducerId);
+    }
+
     private Optional<SkipReason> fence(MetadataBatch batch, long term) {
         if (batch.records().getFirst() instanceof ControllerActivated(var decidedIn, var id)) {
             if (decidedIn != term) {

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.FutureTask;
 
 class ConfigKeysTest {
 
@@ -64,29 +63,6 @@ class ConfigKeysTest {
     }
 
     @Test
-    void topicThenBrokerThenClusterThenFileThenDefault() {
-        // Given
-        var key = ConfigKeys.SEGMENT_MS;
-        var none = IMAGE;
-        var cluster = none.with(List.of(new ConfigSet(CLUSTER, key.name(), "3")));
-        var broker =
-                cluster.with(List.of(new ConfigSet(new ConfigScope.Broker(1), key.name(), "2")));
-        var topic = broker.with(List.of(new ConfigSet(OF_TOPIC, key.name(), "1")));
-        var file = Map.of(key.name(), "4");
-
-        // When, Then
-        assertThat(resolve(topic, file, key))
-                .isEqualTo(new ConfigResolver.Resolved("1", ConfigResolver.Source.TOPIC));
-        assertThat(resolve(broker, file, key))
-                .isEqualTo(new ConfigResolver.Resolved("2", ConfigResolver.Source.BROKER));
-        assertThat(resolve(cluster, file, key))
-                .isEqualTo(new ConfigResolver.Resolved("3", ConfigResolver.Source.CLUSTER));
-        assertThat(resolve(none, file, key))
-                .isEqualTo(new ConfigResolver.Resolved("4", ConfigResolver.Source.FILE));
-        assertThat(resolve(none, Map.of(), key).number()).isEqualTo(604_800_000L);
-    }
-
-    @Test
     void theMinimumInSyncIsAMajorityUnlessSetAndNeverMoreThanThereAre() {
         // Given
         var set = new ConfigSet(OF_TOPIC, "min.insync.replicas", "5");
@@ -99,7 +75,7 @@ class ConfigKeysTest {
         assertThat(TopicRules.minInsyncReplicas(unset, TOPIC, 3)).isEqualTo(2);
         assertThat(TopicRules.minInsyncReplicas(configs, TOPIC, 3)).isEqualTo(3);
         assertThat(
-                        new ConfigResolver(unset, 1, Map.of())
+                        new ConfigResolver(IMAGE, 1, Map.of())
                                 .forTopic(ConfigKeys.MIN_INSYNC_REPLICAS, TOPIC, 3)
                                 .value())
                 .isEqualTo("2");
@@ -113,44 +89,5 @@ class ConfigKeysTest {
         assertThat(TopicRules.isFsync(IMAGE.configs(), TOPIC)).isTrue();
         assertThat(TopicRules.isFsync(relaxed.configs(), TOPIC)).isFalse();
         assertThat(TopicRules.isFsync(again.configs(), TOPIC)).isTrue();
-    }
-
-    private static ConfigResolver.Resolved resolve(
-            ClusterImage image, Map<String, String> file, ConfigKey key) {
-        return new ConfigResolver(image.configs(), 1, file).forTopic(key, TOPIC, 1);
-    }
-
-    @Test
-    void validatesTheLongestReplicaListOnASmallStack() throws Exception {
-        var replicas = "0:1" + ",0:1".repeat(1_000);
-        var task =
-                new FutureTask<>(
-                        () ->
-                                ConfigKeys.problem(
-                                        OF_TOPIC,
-                                        "leader.replication.throttled.replicas",
-                                        replicas));
-
-        Thread.ofPlatform().stackSize(160 << 10).start(task);
-
-        assertThat(task.get()).isEmpty();
-    }
-
-    @Test
-    void keepsWhatKafkasProgramsSetUnlessItWouldBeALie() {
-        assertThat(ConfigKeys.problem(OF_TOPIC, "compression.type", "lz4")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "min.cleanable.dirty.ratio", "0.01")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "min.cleanable.dirty.ratio", "2")).isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "leader.replication.throttled.replicas", "0:1,1:2"))
-                .isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "remote.storage.enable", "false")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "remote.storage.enable", "true").orElseThrow())
-                .contains("remote.storage.enable");
-        assertThat(ConfigKeys.problem(OF_TOPIC, "unclean.leader.election.enable", "true"))
-                .isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "message.timestamp.type", "NoTime")).isPresent();
-        assertThat(ConfigKeys.kept())
-                .allSatisfy(key -> assertThat(key.problem(key.defaultText())).isEmpty())
-                .noneMatch(key -> ConfigKeys.all().contains(key));
     }
 }

@@ -7,6 +7,7 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.Compaction;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.recovery.LogScrub;
+import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.BatchCheck;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
@@ -276,6 +277,11 @@ public final class LocalPartition implements Partition {
                                 log.sizeBytes(),
                                 log.writtenBytesPerSecond(nowMs),
                                 log.lastWriteMs())));
+    }
+
+    @Override
+    public CompletableFuture<Optional<List<SegmentInfo>>> segments() {
+        return CompletableFuture.completedFuture(Optional.of(log.segments()));
     }
 
     @Override

@@ -128,6 +128,28 @@ public final class DataDirectories implements AutoCloseable {
         open.forEach(one -> one.registered(metadataOffset));
     }
 
+    /// Notes that [#partitions] reflect the image at `offset`. Strays are not removed before the
+    /// first call.
+    ///
+    /// @param metadataId the id of the metadata log
+    /// @param onOrphansKnown runs on a background thread whenever [#orphans] may have changed
+    public void followed(UUID metadataId, long offset, Runnable onOrphansKnown) {
+        open.forEach(one -> one.followed(metadataId, offset, onOrphansKnown));
+    }
+
+    /// Returns the orphaned partitions of all open directories.
+    public List<OrphanedPartition> orphans() {
+        return open.stream().flatMap(one -> one.strays().orphans().stream()).toList();
+    }
+
+    /// Deletes every orphaned copy of a partition; a partition that is not orphaned is left alone.
+    /// Durable on return.
+    ///
+    /// @throws LogException if a disk fails
+    public void deleteOrphan(PartitionId id) {
+        open.forEach(one -> one.strays().deleteOrphan(id));
+    }
+
     /// The partitions of all.
     public PartitionRegistry partitions() {
         return partitions;

@@ -77,6 +77,7 @@ public final class DataDirectory implements AutoCloseable {
     private final OffsetCheckpoint highWatermarks;
     private final StorageThreads threads;
     private final LocalPartitions partitions;
+    private final Strays strays;
     private final Scrubber scrubber;
     private volatile String lastDamage = "";
     private final CheckpointFile knownTime;
@@ -94,6 +95,8 @@ public final class DataDirectory implements AutoCloseable {
 
     private volatile Map<PartitionId, Long> highWatermarksWritten = Map.of();
     private final AtomicBoolean confirmed = new AtomicBoolean();
+    private volatile long registrationOffset;
+    private volatile long followedOffset;
 
     private DataDirectory(
             DataDirectoryConfig config, Environment environment, StorageThreads threads) {
@@ -142,13 +145,14 @@ public final class DataDirectory implements AutoCloseable {
                         ReplicaLimits.DEFAULT.withLagTime(config.replicaLagTimeMaxMs()),
                         PartitionServices.MAILBOX_CAPACITY,
                         config.batchBytesMax());
+        strays = new Strays(directory, services.clocks(), ports.inOtherDirectory());
         partitions =
                 new LocalPartitions(
                         directory,
                         services,
                         threads.recovery(),
                         highWatermarks.read().orNone(),
-                        new Strays(directory, services.clocks(), ports.inOtherDirectory()),
+                        strays,
                         this::partitionOpened);
         scrubber =
                 new Scrubber(
@@ -324,7 +328,34 @@ public final class DataDirectory implements AutoCloseable {
             }
             onLogFailure(e);
         }
+        registrationOffset = metadataOffset;
         partitions.registered(metadataOffset);
+    }
+
+    /// Notes that [#partitions] reflect an image. Records the directory's [MetadataOrigin] in the
+    /// background if it has changed.
+    ///
+    /// @param onRecorded runs after that, when [Strays#orphans] is up to date
+    void followed(UUID metadataId, long offset, Runnable onRecorded) {
+        followedOffset = offset;
+        if (!failed.get() && strays.isOriginOutdated()) {
+            later(
+                    () -> {
+                        try {
+                            strays.recordOrigin(
+                                    metadataId, registrationOffset, () -> followedOffset);
+                        } catch (LogException.DiskFullException e) {
+                            LOG.debug(
+                                    "No space for the metadata origin; the next image retries", e);
+                        } finally {
+                            onRecorded.run();
+                        }
+                    });
+        }
+    }
+
+    Strays strays() {
+        return strays;
     }
 
     /// The partitions.

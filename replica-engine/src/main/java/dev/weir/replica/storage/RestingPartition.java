@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.log.PartitionId;
 import dev.weir.log.producer.ActiveProducer;
+import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.ListOffsetsListener;
@@ -210,6 +211,11 @@ final class RestingPartition implements Partition {
     @Override
     public CompletableFuture<Optional<Usage>> usage() {
         return passed(Partition::usage);
+    }
+
+    @Override
+    public CompletableFuture<Optional<List<SegmentInfo>>> segments() {
+        return passed(Partition::segments);
     }
 
     private <T> CompletableFuture<T> passed(Function<Partition, CompletableFuture<T>> call) {

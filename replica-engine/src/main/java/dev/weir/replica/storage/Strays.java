@@ -10,8 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.HashMap;
+import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /// Partitions that have files here, but no place in the metadata: their topic was deleted, or they
@@ -20,7 +25,10 @@ import java.util.function.Predicate;
 /// They are removed only under an image at least as new as this incarnation's registration, and
 /// [#PATIENCE_MS] later: a wrong image must not cost data before a person can have seen it.
 ///
-/// **Threading:** any thread; calls take turns.
+/// That needs evidence that the metadata once knew them: the directory's [MetadataOrigin]. Without
+/// it they are [OrphanedPartition]s, which only an operator deletes.
+///
+/// Thread-safe.
 final class Strays {
 
     /// From the first sight to the removal: 24 h, monotonic, in milliseconds.
@@ -33,6 +41,16 @@ final class Strays {
     private final Predicate<PartitionId> inOtherDirectory;
     private final HashMap<PartitionId, Long> firstSeenMs = new HashMap<>();
     private boolean looked;
+
+    /// The strays that are never removed automatically; meaningful once `isClassified`.
+    private final TreeSet<PartitionId> orphans = new TreeSet<>();
+
+    private boolean isClassified;
+
+    /// Hash of the assigned partitions, now and when the origin was last written.
+    private int assignedHash;
+
+    private OptionalInt recordedHash = OptionalInt.empty();
 
     /// @param inOtherDirectory whether the node has the partition, but not in this directory
     Strays(LogDirectory directory, Clocks clocks, Predicate<PartitionId> inOtherDirectory) {
@@ -73,14 +91,84 @@ final class Strays {
                                             + " they are not used, and stay");
                 } else {
                     firstSeenMs.put(id, clocks.monotonicMs());
-                    LOG.atWarn()
-                            .addKeyValue("partition", id)
-                            .log("Files of a partition that is not this node's; kept for 24 h");
                 }
             }
         }
         firstSeenMs.keySet().removeAll(assigned);
         firstSeenMs.keySet().removeIf(inOtherDirectory);
+        orphans.retainAll(firstSeenMs.keySet());
+        assignedHash = assigned.hashCode();
+    }
+
+    /// Whether [#recordOrigin] has anything to do.
+    synchronized boolean isOriginOutdated() {
+        return !recordedHash.equals(OptionalInt.of(assignedHash));
+    }
+
+    /// Persists the metadata under which the assigned partitions exist. The first call also decides
+    /// which strays are orphans. Blocks on the disk; call it from one thread, after an image was
+    /// applied.
+    ///
+    /// @param offset supplies the offset of the newest applied image
+    void recordOrigin(UUID metadataId, long registrationOffset, LongSupplier offset) {
+        if (!isOriginOutdated()) {
+            return;
+        }
+        classify(metadataId, registrationOffset);
+        int hash;
+        Set<PartitionId> kept;
+        synchronized (this) {
+            hash = assignedHash;
+            kept = new TreeSet<>(orphans);
+        }
+        new MetadataOrigin(metadataId, offset.getAsLong(), kept).write(directory);
+        synchronized (this) {
+            recordedHash = OptionalInt.of(hash);
+        }
+    }
+
+    private synchronized void classify(UUID metadataId, long registrationOffset) {
+        if (isClassified) {
+            return;
+        }
+        if (!looked) {
+            // The images so far gave this directory no partition, so they were not passed to it.
+            seen(Set.of());
+        }
+        var origin =
+                MetadataOrigin.read(directory)
+                        .filter(stored -> stored.isContinuedBy(metadataId, registrationOffset));
+        for (var id : firstSeenMs.keySet()) {
+            if (origin.isEmpty() || origin.get().orphans().contains(id)) {
+                orphans.add(id);
+            } else {
+                LOG.atWarn()
+                        .addKeyValue("partition", id)
+                        .log("Files of a partition that is not this node's; kept for 24 h");
+            }
+        }
+        isClassified = true;
+    }
+
+    /// Returns the orphans, sorted by id.
+    synchronized List<OrphanedPartition> orphans() {
+        return orphans.stream()
+                .map(id -> new OrphanedPartition(id, directory.path().resolve(id.directoryName())))
+                .toList();
+    }
+
+    /// Deletes the partition if it is an orphan of this directory. Durable on return.
+    ///
+    /// @throws LogException if the disk fails
+    synchronized void deleteOrphan(PartitionId id) {
+        if (orphans.contains(id)) {
+            directory.delete(id);
+            orphans.remove(id);
+            firstSeenMs.remove(id);
+            LOG.atInfo()
+                    .addKeyValue("partition", id)
+                    .log("Deleted an orphaned partition on request");
+        }
     }
 
     /// Removes those whose time has come. Waits for the disk.
@@ -89,7 +177,11 @@ final class Strays {
         firstSeenMs
                 .entrySet()
                 .removeIf(
-                        stray -> nowMs - stray.getValue() >= PATIENCE_MS && remove(stray.getKey()));
+                        stray ->
+                                isClassified
+                                        && !orphans.contains(stray.getKey())
+                                        && nowMs - stray.getValue() >= PATIENCE_MS
+                                        && remove(stray.getKey()));
     }
 
     private boolean remove(PartitionId id) {

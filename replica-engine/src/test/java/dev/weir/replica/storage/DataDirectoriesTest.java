@@ -248,6 +248,8 @@ class DataDirectoriesTest {
                 };
 
         try (var node = serving(open(opener, further))) {
+            opened.getFirst().strays().recordOrigin(new UUID(7, 7), 2, () -> 2);
+            assertThat(node.orphans()).isEmpty();
             nowMs[0] = Strays.PATIENCE_MS;
             ((LocalPartitions) opened.getFirst().partitions()).removeStrays();
 

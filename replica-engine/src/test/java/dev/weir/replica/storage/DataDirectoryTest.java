@@ -34,6 +34,8 @@ import dev.weir.replica.storage.DirectoryStart.LastStop;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -50,6 +52,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 class DataDirectoryTest {
+
+    private static final UUID METADATA_ID = new UUID(7, 7);
 
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
@@ -347,6 +351,7 @@ class DataDirectoryTest {
         try (var directory = formatted()) {
             directory.registered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
+            directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
             accepted(partition(directory, 0), "a");
             accepted(partition(directory, 1), "b");
         }
@@ -356,6 +361,7 @@ class DataDirectoryTest {
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.registered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
+            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
             var partitions = (LocalPartitions) directory.partitions();
 
             nowMs[0] = Strays.PATIENCE_MS - 1;
@@ -369,11 +375,50 @@ class DataDirectoryTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"reformatted", "rolled back", "origin lost"})
+    void keepsPartitionsOfOtherMetadataUntilTheyAreDeletedExplicitly(String fault)
+            throws Exception {
+        try (var directory = formatted()) {
+            directory.registered(1);
+            directory.partitions().apply(20, assigned(2, 1, 0));
+            directory.strays().recordOrigin(METADATA_ID, 1, () -> 20);
+            accepted(partition(directory, 0), "a");
+        }
+        if (fault.equals("origin lost")) {
+            Files.delete(path().resolve("metadata-origin"));
+        }
+        var metadataId = fault.equals("reformatted") ? new UUID(8, 8) : METADATA_ID;
+        long firstRegistration = fault.equals("rolled back") ? 10 : 30;
+        var files = path().resolve(id(0).directoryName());
+        var nowMs = new long[1];
+        var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
+        for (long registration : List.of(firstRegistration, 40L)) {
+            try (var directory = open(disk, path(), BOOT, clocks)) {
+                directory.registered(registration);
+                directory.partitions().apply(registration, assigned(2, 2, 1));
+                directory.strays().recordOrigin(metadataId, registration, () -> registration);
+                nowMs[0] += 30 * Strays.PATIENCE_MS;
+                ((LocalPartitions) directory.partitions()).removeStrays();
+
+                assertThat(files).isDirectory();
+                assertThat(directory.strays().orphans())
+                        .contains(new OrphanedPartition(id(0), files));
+                if (registration == 40) {
+                    directory.strays().deleteOrphan(id(0));
+                    assertThat(files).doesNotExist();
+                    assertThat(directory.strays().orphans()).isEmpty();
+                }
+            }
+        }
+    }
+
     @Test
     void aStrayThatTheMetadataGivesBackIsKept() {
         try (var directory = formatted()) {
             directory.registered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
+            directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
             accepted(partition(directory, 0), "a");
         }
         var nowMs = new long[1];
@@ -381,6 +426,7 @@ class DataDirectoryTest {
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.registered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
+            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
             directory.partitions().apply(3, List.of(assigned(0, 3)));
             nowMs[0] = Strays.PATIENCE_MS;
             ((LocalPartitions) directory.partitions()).removeStrays();

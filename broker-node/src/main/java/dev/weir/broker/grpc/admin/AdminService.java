@@ -11,6 +11,8 @@ import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.DeleteRecordsResponse;
 import dev.weir.api.v1.DeleteTopicRequest;
@@ -33,6 +35,7 @@ import dev.weir.api.v1.TopicDescription;
 import dev.weir.broker.admin.AdminRoom;
 import dev.weir.broker.admin.Changed;
 import dev.weir.broker.admin.ConfigAdmin.Scope;
+import dev.weir.broker.admin.DeletionAdminService;
 import dev.weir.broker.admin.DeletionOutcome;
 import dev.weir.broker.admin.RecordDeletions;
 import dev.weir.broker.admin.TopicAdmin;
@@ -75,9 +78,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final MetadataContext context;
     private final TopicViews topics;
     private final AdminRoom room;
+    private final DeletionAdminService deletions;
     private final UnaryCalls calls;
 
-    public AdminService(MetadataContext context, TopicViews topics, AdminRoom room) {
+    public AdminService(
+            MetadataContext context,
+            TopicViews topics,
+            AdminRoom room,
+            DeletionAdminService deletions) {
+        this.deletions = deletions;
         this.context = context;
         this.topics = topics;
         this.room = room;
@@ -87,25 +96,26 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void createTopic(
             CreateTopicRequest request, StreamObserver<CreateTopicResponse> answer) {
+        calls.answer(answer, caller -> create(request, caller));
+    }
+
+    private CompletionStage<CreateTopicResponse> create(CreateTopicRequest request, Caller caller) {
         var wanted =
                 new TopicAdmin.NewTopic(
                         request.getName(),
                         given(request.getPartitions()),
                         given(request.getReplicationFactor()),
-                        request.getConfigsMap(),
+                        ConfigViews.inBaseUnits(request.getConfigsMap()),
                         request.getValidateOnly());
-        calls.answer(
-                answer,
-                caller ->
-                        room.topics()
-                                .create(wanted, caller)
-                                .thenApplyAsync(
-                                        made ->
-                                                CreateTopicResponse.newBuilder()
-                                                        .setTopic(made(made, wanted.isCheck()))
-                                                        .setMetadataOffset(made.metadataOffset())
-                                                        .build(),
-                                        context.pool()));
+        return room.topics()
+                .create(wanted, caller)
+                .thenApplyAsync(
+                        made ->
+                                CreateTopicResponse.newBuilder()
+                                        .setTopic(made(made, wanted.isCheck()))
+                                        .setMetadataOffset(made.metadataOffset())
+                                        .build(),
+                        context.pool());
     }
 
     /// As this node has it, or as it would be made.
@@ -152,15 +162,24 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                         given(request.getPartitions()),
                         changes(request.getSetConfigsMap(), request.getRemoveConfigsList()),
                         request.getValidateOnly());
-        return room.topics()
-                .alter(TopicRefs.key(request.getTopic()), wanted, caller)
+        return deletions
+                .alterTopic(
+                        TopicRefs.key(request.getTopic()),
+                        wanted,
+                        request.getAllowDeletion(),
+                        caller)
                 .thenApplyAsync(
-                        altered ->
-                                AlterTopicResponse.newBuilder()
-                                        .setTopic(topics.described(image(), altered.topic()))
-                                        .addAllWarnings(altered.warnings())
-                                        .setMetadataOffset(altered.metadataOffset())
-                                        .build(),
+                        planned -> {
+                            var altered = planned.result();
+                            var response =
+                                    AlterTopicResponse.newBuilder()
+                                            .setTopic(topics.described(image(), altered.topic()))
+                                            .addAllWarnings(altered.warnings())
+                                            .setMetadataOffset(altered.metadataOffset());
+                            DeletionMessages.plan(planned.plan())
+                                    .ifPresent(response::setDeletionPlan);
+                            return response.build();
+                        },
                         context.pool());
     }
 
@@ -243,20 +262,43 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void alterConfigs(
             AlterConfigsRequest request, StreamObserver<AlterConfigsResponse> answer) {
+        calls.answer(answer, caller -> alter(request, caller));
+    }
+
+    private CompletionStage<AlterConfigsResponse> alter(
+            AlterConfigsRequest request, Caller caller) {
+        return deletions
+                .alterConfigs(
+                        scope(request.getScope()),
+                        changes(request.getSetMap(), request.getRemoveList()),
+                        request.getValidateOnly(),
+                        request.getAllowDeletion(),
+                        caller)
+                .thenApply(
+                        planned -> {
+                            var response =
+                                    AlterConfigsResponse.newBuilder()
+                                            .setMetadataOffset(planned.result().metadataOffset());
+                            DeletionMessages.plan(planned.plan())
+                                    .ifPresent(response::setDeletionPlan);
+                            return response.build();
+                        });
+    }
+
+    @Override
+    public void deleteOrphanedPartitions(
+            DeleteOrphanedPartitionsRequest request,
+            StreamObserver<DeleteOrphanedPartitionsResponse> answer) {
         calls.answer(
                 answer,
                 caller ->
-                        room.configs()
-                                .alter(
-                                        scope(request.getScope()),
-                                        changes(request.getSetMap(), request.getRemoveList()),
-                                        request.getValidateOnly(),
+                        deletions
+                                .deleteOrphans(
+                                        request.getNodeId(),
+                                        DeletionMessages.topicIds(request),
+                                        request.getAllowDeletion(),
                                         caller)
-                                .thenApply(
-                                        done ->
-                                                AlterConfigsResponse.newBuilder()
-                                                        .setMetadataOffset(done.metadataOffset())
-                                                        .build()));
+                                .thenApply(DeletionMessages::orphans));
     }
 
     @Override
@@ -374,8 +416,12 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     }
 
     private static UUID directoryId(String text) {
+        return uuid("directory_id", text);
+    }
+
+    static UUID uuid(String field, String text) {
         if (!UUID_TEXT.matcher(text).matches()) {
-            throw new ApiException(ApiError.badField("directory_id", "must be a UUID"));
+            throw new ApiException(ApiError.badField(field, "must be a UUID"));
         }
         return UUID.fromString(text);
     }
@@ -388,7 +434,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private static SortedMap<String, Optional<String>> changes(
             Map<String, String> set, List<String> remove) {
         var changes = new TreeMap<String, Optional<String>>();
-        set.forEach((key, value) -> changes.put(key, Optional.of(value)));
+        ConfigViews.inBaseUnits(set).forEach((key, value) -> changes.put(key, Optional.of(value)));
         for (var key : remove) {
             if (changes.put(key, Optional.empty()) != null) {
                 throw new ApiException(

@@ -4,9 +4,18 @@ package dev.weir.broker.grpc.admin;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConfigSource;
 import dev.weir.broker.admin.ConfigValue;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.OneLine;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.Unit;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// Configuration in the words of the API. Stateless.
 final class ConfigViews {
@@ -27,6 +36,30 @@ final class ConfigViews {
                                         .setSensitive(value.isSensitive())
                                         .build())
                 .toList();
+    }
+
+    /// Replaces values such as `7d` and `10GiB` with plain numbers, which is how they are stored.
+    ///
+    /// @throws ApiException `INVALID_CONFIG` if a duration or size is malformed
+    static Map<String, String> inBaseUnits(Map<String, String> configs) {
+        var converted = new TreeMap<String, String>();
+        configs.forEach((key, value) -> converted.put(key, inBaseUnit(key, value)));
+        return converted;
+    }
+
+    private static String inBaseUnit(String key, String value) {
+        if (ConfigKeys.key(key).or(() -> GroupConfigKeys.key(key)).isEmpty()) {
+            // The controller rejects the key, and suggests a similar one.
+            return value;
+        }
+        try {
+            return Unit.normalize(key, value);
+        } catch (IllegalArgumentException e) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.INVALID_CONFIG,
+                            key + " cannot be " + OneLine.quote(value) + ": " + e.getMessage()));
+        }
     }
 
     static ConfigSource source(ConfigResolver.Source source) {

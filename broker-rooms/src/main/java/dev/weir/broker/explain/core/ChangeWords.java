@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.PastChange;
 import dev.weir.metadata.image.TopicImage;
@@ -52,6 +53,7 @@ public record ChangeWords(String text, String detail, List<String> topics, List<
             case TopicDeleted(var id) ->
                     change.before().topics().topic(id).map(topic -> deleted(who, topic));
             case PartitionCreated created -> grown(who, created, change);
+            case ConfigSet set when TopicDefaults.isReserved(set.key()) -> Optional.empty();
             case ConfigSet _, ConfigRemoved _ -> Optional.of(configs(who, records, change));
             case RecordsDeleted deleted ->
                     name(deleted.topicId(), change)

@@ -38,6 +38,11 @@ public enum HealthCode {
     REPLICAS_CORRUPT,
     REPLICAS_AHEAD,
 
+    // Retention.
+    TOPIC_DEFAULTS_DIFFER,
+    TOPIC_DEFAULTS_PENDING,
+    ORPHANED_PARTITIONS,
+
     // Consumer groups.
     GROUP_LAGGING,
     GROUP_WITHOUT_MEMBERS,

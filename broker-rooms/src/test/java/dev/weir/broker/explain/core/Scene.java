@@ -138,7 +138,7 @@ final class Scene {
                 image,
                 image.topics().topic(TOPIC).orElseThrow(),
                 0,
-                new ConfigResolver(image.configs(), 1, Map.of()),
+                new ConfigResolver(image, 1, Map.of()),
                 hasController,
                 word);
     }

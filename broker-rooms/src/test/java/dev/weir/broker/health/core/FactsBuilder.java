@@ -157,7 +157,7 @@ final class FactsBuilder {
         return new ClusterFacts(
                 evaluatingNode,
                 image,
-                new ConfigResolver(image.configs(), 1, Map.of()),
+                new ConfigResolver(image, 1, Map.of()),
                 leaderId,
                 ill,
                 fencedSinceMs,

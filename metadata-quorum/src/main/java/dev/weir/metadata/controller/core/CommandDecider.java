@@ -31,6 +31,8 @@ final class CommandDecider {
             case ControllerCommand.ReportFaultyReplicas(var nodeId, var process, _, _) ->
                     Incarnations.refusal(nodeId, process, context)
                             .orElseGet(() -> Decision.accept(new CommandResult.Done()));
+            case ControllerCommand.ReportFileConfigs report ->
+                    FileConfigReport.decide(report, context);
             case ControllerCommand.ElectLeaders elect -> OrderedElection.decide(elect, context);
             case ControllerCommand.DeleteRecords delete -> RecordDeletion.decide(delete, context);
             case ControllerCommand.ReportFailedDirectory report ->

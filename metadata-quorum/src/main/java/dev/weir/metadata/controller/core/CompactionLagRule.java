@@ -11,8 +11,8 @@ import java.util.Optional;
 
 /// Checks that `min.compaction.lag.ms` does not exceed `max.compaction.lag.ms` (KIP-354).
 ///
-/// The controller cannot see the configuration files of nodes. If a value from a file or from
-/// another scope conflicts, the minimum wins when the log is compacted.
+/// If a value from a file or from another scope conflicts, the minimum wins when the log is
+/// compacted.
 final class CompactionLagRule {
 
     private static final ConfigKey MIN = ConfigKeys.MIN_COMPACTION_LAG_MS;

@@ -5,6 +5,7 @@ import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
 
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
@@ -137,7 +138,8 @@ final class ConfigAlteration {
         }
         var isKnown =
                 ConfigKeys.key(key).or(() -> GroupConfigKeys.key(key)).isPresent()
-                        || context.image().configs().own(scope, key).isPresent();
+                        || (context.image().configs().own(scope, key).isPresent()
+                                && !TopicDefaults.isReserved(key));
         return isKnown
                 ? Optional.empty()
                 : context.configRules()

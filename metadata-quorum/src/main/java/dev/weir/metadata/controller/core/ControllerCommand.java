@@ -32,6 +32,7 @@ public sealed interface ControllerCommand {
                     StartShutdown _,
                     AllocateProducerIds _,
                     ReportLogEnds _,
+                    ReportFileConfigs _,
                     ReportFaultyReplicas _,
                     DeleteRecords _,
                     ReportFailedDirectory _ ->
@@ -330,6 +331,16 @@ public sealed interface ControllerCommand {
     ///
     /// @param partitions what is to go, with the epoch of the leader that has it committed
     record DeleteRecords(SortedMap<TopicPartition, DeletedRecords> partitions)
+            implements ControllerCommand {}
+
+    /// Reports the topic defaults in a node's configuration file; answered by [CommandResult.Done].
+    ///
+    /// @param nodeId the reporting node
+    /// @param voters the node ids in its `quorum.voters`
+    /// @param configs the values in its file, by key
+    /// @param metadataId random; becomes the id of the metadata log if this is the first report
+    record ReportFileConfigs(
+            int nodeId, List<Integer> voters, SortedMap<String, String> configs, UUID metadataId)
             implements ControllerCommand {}
 
     /// A log directory had an I/O error; answered by [CommandResult.Done].

@@ -107,6 +107,8 @@ public final class CommandCodec {
                             ElectLeaders.newBuilder()
                                     .addAllPartitions(proto(partitions))
                                     .setKind(kind.name()));
+            case ControllerCommand.ReportFileConfigs c ->
+                    message.setReportFileConfigs(TopicCommands.fileConfigs(c));
             case ControllerCommand.DeleteRecords c -> message.setDeleteRecords(deletion(c));
             case ControllerCommand.ReportFailedDirectory(var node, var process, var directory) ->
                     message.setReportFailedDirectory(
@@ -152,6 +154,7 @@ public final class CommandCodec {
                     new ControllerCommand.ElectLeaders(
                             partitions(message.getElectLeaders().getPartitionsList()),
                             known(ElectionKind.class, message.getElectLeaders().getKind()));
+            case REPORT_FILE_CONFIGS -> TopicCommands.fileConfigs(message.getReportFileConfigs());
             case DELETE_RECORDS -> deletion(message.getDeleteRecords());
             case REPORT_FAILED_DIRECTORY ->
                     new ControllerCommand.ReportFailedDirectory(

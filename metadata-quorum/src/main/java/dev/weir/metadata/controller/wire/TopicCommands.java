@@ -12,6 +12,7 @@ import dev.weir.metadata.v1.AlterConfigs;
 import dev.weir.metadata.v1.AlterTopic;
 import dev.weir.metadata.v1.ConfigChange;
 import dev.weir.metadata.v1.CreateTopic;
+import dev.weir.metadata.v1.ReportFileConfigs;
 import dev.weir.metadata.v1.TopicRef;
 
 import java.util.List;
@@ -105,6 +106,23 @@ final class TopicCommands {
                 };
         return new ControllerCommand.AlterConfigs(
                 target, changes(message.getChangesList()), message.getValidateOnly());
+    }
+
+    static ReportFileConfigs fileConfigs(ControllerCommand.ReportFileConfigs command) {
+        return ReportFileConfigs.newBuilder()
+                .setNodeId(command.nodeId())
+                .addAllVoters(command.voters())
+                .putAllConfigs(command.configs())
+                .setMetadataId(ProtoValues.bytes(command.metadataId()))
+                .build();
+    }
+
+    static ControllerCommand fileConfigs(ReportFileConfigs message) {
+        return new ControllerCommand.ReportFileConfigs(
+                ProtoValues.node(message.getNodeId()),
+                message.getVotersList().stream().map(ProtoValues::node).toList(),
+                new TreeMap<>(message.getConfigsMap()),
+                ProtoValues.id(message.getMetadataId()));
     }
 
     private static List<ConfigChange> changes(SortedMap<String, Optional<String>> changes) {

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
+import dev.weir.broker.admin.DeletionEstimate;
+import dev.weir.broker.admin.DeletionPlan;
+import dev.weir.broker.admin.RetentionQuery;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.log.PartitionId;
+import dev.weir.log.Retention;
+import dev.weir.replica.storage.OrphanedPartition;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/// Converts deletion plans and orphaned partitions to and from their protobuf messages. Stateless.
+final class DeletionMessages {
+
+    private static final int LISTED_PARTITIONS_MAX = 1_000;
+
+    private DeletionMessages() {}
+
+    /// Returns the message, or empty if the plan deletes nothing.
+    static Optional<dev.weir.api.v1.DeletionPlan> plan(DeletionPlan plan) {
+        if (plan.partitions().isEmpty()) {
+            return Optional.empty();
+        }
+        var message =
+                dev.weir.api.v1.DeletionPlan.newBuilder()
+                        .setTotalPartitions(plan.partitions().size())
+                        .setUnknownPartitions(plan.unknownPartitions())
+                        .setTotal(estimate(plan.total()));
+        plan.partitions().stream()
+                .limit(LISTED_PARTITIONS_MAX)
+                .forEach(
+                        entry -> {
+                            var partition =
+                                    message.addPartitionsBuilder()
+                                            .setTopic(entry.topic())
+                                            .setPartition(entry.partition());
+                            entry.estimate()
+                                    .map(DeletionMessages::estimate)
+                                    .ifPresent(partition::setEstimate);
+                        });
+        return Optional.of(message.build());
+    }
+
+    static dev.weir.api.v1.DeletionEstimate estimate(DeletionEstimate estimate) {
+        return dev.weir.api.v1.DeletionEstimate.newBuilder()
+                .setRecords(estimate.records())
+                .setBytes(estimate.bytes())
+                .setExpiredRecords(estimate.expiredRecords())
+                .setCompactableRecords(estimate.compactableRecords())
+                .build();
+    }
+
+    static DeletionEstimate estimate(dev.weir.api.v1.DeletionEstimate message) {
+        return new DeletionEstimate(
+                message.getRecords(),
+                message.getBytes(),
+                message.getExpiredRecords(),
+                message.getCompactableRecords());
+    }
+
+    static dev.weir.api.internal.v1.RetentionQuery query(RetentionQuery query) {
+        return dev.weir.api.internal.v1.RetentionQuery.newBuilder()
+                .setTopicId(TopicRefs.bytes(query.partition().topicId()))
+                .setPartition(query.partition().partition())
+                .setRetentionMs(query.retention().ageMs())
+                .setRetentionBytes(query.retention().bytes())
+                .setCompacts(query.compacts())
+                .build();
+    }
+
+    static RetentionQuery query(dev.weir.api.internal.v1.RetentionQuery message) {
+        return new RetentionQuery(
+                new PartitionId(TopicRefs.id(message.getTopicId()), message.getPartition()),
+                new Retention(message.getRetentionMs(), message.getRetentionBytes()),
+                message.getCompacts());
+    }
+
+    static Set<UUID> topicIds(DeleteOrphanedPartitionsRequest request) {
+        return request.getTopicIdsList().stream()
+                .map(text -> AdminService.uuid("topic_ids", text))
+                .collect(Collectors.toSet());
+    }
+
+    static DeleteOrphanedPartitionsResponse orphans(List<OrphanedPartition> orphans) {
+        var response = DeleteOrphanedPartitionsResponse.newBuilder();
+        for (var orphan : orphans) {
+            response.addPartitionsBuilder()
+                    .setTopicId(orphan.id().topicId().toString())
+                    .setPartition(orphan.id().partition())
+                    .setPath(orphan.path().toString());
+        }
+        return response.build();
+    }
+
+    static List<OrphanedPartition> orphans(DeleteOrphanedPartitionsResponse response) {
+        return response.getPartitionsList().stream()
+                .map(
+                        orphan ->
+                                new OrphanedPartition(
+                                        new PartitionId(
+                                                UUID.fromString(orphan.getTopicId()),
+                                                orphan.getPartition()),
+                                        Path.of(orphan.getPath())))
+                .toList();
+    }
+}

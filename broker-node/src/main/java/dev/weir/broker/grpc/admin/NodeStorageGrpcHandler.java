@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.internal.v1.EstimateDeletionRequest;
+import dev.weir.api.internal.v1.EstimateDeletionResponse;
+import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
+import dev.weir.broker.admin.DeletionEstimate;
+import dev.weir.broker.admin.NodeStorage;
+import dev.weir.broker.grpc.UnaryCalls;
+
+import io.grpc.stub.StreamObserver;
+
+import java.util.Map;
+
+/// Serves this node's [NodeStorage] to other nodes, on the internal listener only. Thread-safe.
+public final class NodeStorageGrpcHandler
+        extends NodeStorageServiceGrpc.NodeStorageServiceImplBase {
+
+    private final NodeStorage storage;
+    private final UnaryCalls calls;
+
+    public NodeStorageGrpcHandler(NodeStorage storage, UnaryCalls calls) {
+        this.storage = storage;
+        this.calls = calls;
+    }
+
+    @Override
+    public void estimateDeletion(
+            EstimateDeletionRequest request, StreamObserver<EstimateDeletionResponse> observer) {
+        calls.answer(
+                observer,
+                _ ->
+                        storage.estimate(
+                                        request.getPartitionsList().stream()
+                                                .map(DeletionMessages::query)
+                                                .toList())
+                                .thenApply(NodeStorageGrpcHandler::response));
+    }
+
+    private static EstimateDeletionResponse response(Map<Integer, DeletionEstimate> estimates) {
+        var response = EstimateDeletionResponse.newBuilder();
+        estimates.forEach(
+                (index, estimate) ->
+                        response.putEstimates(index, DeletionMessages.estimate(estimate)));
+        return response.build();
+    }
+
+    @Override
+    public void deleteOrphanedPartitions(
+            DeleteOrphanedPartitionsRequest request,
+            StreamObserver<DeleteOrphanedPartitionsResponse> observer) {
+        calls.answer(
+                observer,
+                _ ->
+                        storage.orphans(
+                                        DeletionMessages.topicIds(request),
+                                        request.getAllowDeletion())
+                                .thenApply(DeletionMessages::orphans));
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.api.v1.AlterConfigsResponse;
+import dev.weir.client.ConfigScope;
+import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.Unit;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// `weir cluster config`: shows and changes the cluster's configuration, including the topic
+/// defaults.
+@Command(
+        name = "config",
+        description = {
+            "Shows the cluster's configuration, after applying any changes atomically. Topics use"
+                + " these values unless they set their own.",
+            "The source 'file' marks a value that the cluster took from the configuration files of"
+                + " its founding nodes."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir cluster config",
+            "  weir cluster config --config retention.ms=3d --dry-run",
+            "  weir cluster config --config retention.ms=3d --yes",
+            "  weir cluster config --remove-config retention.ms"
+        })
+final class ClusterConfigCommand extends ClientCommand {
+
+    @Option(names = "--config", paramLabel = "KEY=VALUE", description = TopicCommand.CONFIG_HELP)
+    private Map<String, String> configs = new LinkedHashMap<>();
+
+    @Option(
+            names = "--remove-config",
+            paramLabel = "KEY",
+            description = "Resets a key to the value that the cluster was founded with.")
+    private List<String> removed = List.of();
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    @Override
+    void run(WeirClient client) {
+        var scope = new ConfigScope.Cluster();
+        var json = Json.object();
+        if (!configs.isEmpty() || !removed.isEmpty()) {
+            var response =
+                    new PlannedChange<>(
+                                    this,
+                                    confirmation,
+                                    mode ->
+                                            client.admin()
+                                                    .alterConfigs(scope, configs, removed, mode),
+                                    AlterConfigsResponse::getDeletionPlan)
+                            .run();
+            if (response.isEmpty()) {
+                return;
+            }
+            json.put("deletionPlan", PlannedChange.json(response.get().getDeletionPlan()));
+        }
+        var values = client.admin().describeConfigs(scope);
+        if (wantsJson()) {
+            out().println(
+                            json.put(
+                                    "configs",
+                                    values.stream()
+                                            .map(
+                                                    value ->
+                                                            Json.object()
+                                                                    .put("name", value.name())
+                                                                    .put("value", value.value())
+                                                                    .put("source", value.source()))
+                                            .toList()));
+            return;
+        }
+        var table = new TextTable("KEY", "VALUE", "SOURCE");
+        values.forEach(
+                value ->
+                        table.add(
+                                value.name(),
+                                Unit.describe(value.name(), value.value()),
+                                value.source()));
+        table.print(out());
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.api.v1.OrphanedPartition;
+import dev.weir.client.WeirClient;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.util.List;
+
+/// `weir broker delete-orphans`: lists and deletes a node's orphaned partitions.
+@Command(
+        name = "delete-orphans",
+        description = {
+            "Deletes partition directories of a running node that belong to earlier metadata, which"
+                + " was reformatted or rolled back. This cannot be undone.",
+            "To keep the records, copy them into a topic with 'weir log restore' first."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir broker delete-orphans 1 --dry-run",
+            "  weir broker delete-orphans 1 --topic-id 5f0c2a4e-7a30-4b8e-9f2b-6b1f6b0a4d11 --yes"
+        })
+final class DeleteOrphansCommand extends ClientCommand {
+
+    @Parameters(paramLabel = "NODE", description = "The node's id.")
+    private int nodeId;
+
+    @Option(
+            names = "--topic-id",
+            paramLabel = "UUID",
+            description =
+                    "Select only the partitions of this topic; may be repeated. Default: all.")
+    private List<String> topicIds = List.of();
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    @Override
+    void run(WeirClient client) {
+        var admin = client.admin();
+        var orphans = admin.deleteOrphanedPartitions(nodeId, topicIds, confirmation.isConfirmed());
+        print(orphans);
+        if (confirmation.isDryRun()) {
+            err().println("dry run: nothing was deleted");
+            return;
+        }
+        if (!confirmation.isConfirmed() && !orphans.isEmpty()) {
+            Confirmation.ask(this);
+            var shown = orphans.stream().map(OrphanedPartition::getTopicId).distinct().toList();
+            orphans = admin.deleteOrphanedPartitions(nodeId, shown, true);
+        }
+        err().printf("deleted %d orphaned partition(s) on node %d%n", orphans.size(), nodeId);
+    }
+
+    private void print(List<OrphanedPartition> orphans) {
+        if (wantsJson()) {
+            var partitions =
+                    orphans.stream()
+                            .map(
+                                    orphan ->
+                                            Json.object()
+                                                    .put("topicId", orphan.getTopicId())
+                                                    .put("partition", orphan.getPartition())
+                                                    .put("path", orphan.getPath()))
+                            .toList();
+            out().println(
+                            Json.object()
+                                    .put("node", nodeId)
+                                    .put("dryRun", !confirmation.isConfirmed())
+                                    .put("partitions", partitions));
+            return;
+        }
+        var table = new TextTable("TOPIC ID", "PARTITION", "PATH");
+        orphans.forEach(
+                orphan -> table.add(orphan.getTopicId(), orphan.getPartition(), orphan.getPath()));
+        table.print(out());
+    }
+}

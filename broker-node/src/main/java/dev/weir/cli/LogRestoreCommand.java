@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.client.Producer;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+import dev.weir.log.PartitionId;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.log.inspection.InspectedBatch;
+import dev.weir.log.inspection.InspectionVisitor;
+import dev.weir.log.inspection.LogInspection;
+import dev.weir.record.Record;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+
+/// `weir log restore`: produces the records of a partition directory to a running cluster.
+@Command(
+        name = "restore",
+        description = {
+            "Appends the records of a partition directory that no node writes to, such as an"
+                + " orphaned one, to a topic. The directory is only read.",
+            "Keys, values, headers, timestamps and order are preserved; offsets are not. Running it"
+                + " twice appends the records twice."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir topic create orders --partitions 6 --config retention.ms=-1",
+            "  weir log restore /var/lib/weir/5f0c2a4e-7a30-4b8e-9f2b-6b1f6b0a4d11-0 --topic orders"
+        })
+final class LogRestoreCommand extends ClientCommand implements InspectionVisitor {
+
+    @Parameters(paramLabel = "DIR", description = "The directory of one partition.")
+    private Path directory = Path.of("");
+
+    @Option(
+            names = "--topic",
+            required = true,
+            paramLabel = "TOPIC",
+            description = "An existing topic.")
+    private String topic = "";
+
+    @Option(
+            names = "--partition",
+            paramLabel = "P",
+            description = "Default: the partition number in the directory's name.")
+    private @Nullable Integer partition;
+
+    private final AtomicReference<Throwable> failure = new AtomicReference<>();
+    private Consumer<Record> sink = _ -> {};
+    private long records;
+    private long problems;
+
+    @Override
+    String topicName() {
+        return topic;
+    }
+
+    @Override
+    void run(WeirClient client) {
+        var id =
+                PartitionId.ofDirectoryName(
+                        String.valueOf(directory.toAbsolutePath().normalize().getFileName()));
+        if (id.isEmpty() || !Files.isDirectory(directory)) {
+            throw new CommandFailure(
+                    directory
+                            + " is not a partition directory: use a path that 'weir broker"
+                            + " delete-orphans NODE --dry-run' lists");
+        }
+        int target =
+                TopicArguments.partitions(
+                                client, topic, partition == null ? id.get().partition() : partition)
+                        .getFirst()
+                        .partition();
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            sink = record -> send(producer, target, record);
+            LogInspection.inspect(new RealDisk(), directory, this);
+            while (!producer.flush(Duration.ofSeconds(1))) {
+                requireNoFailure();
+            }
+        }
+        requireNoFailure();
+        out().println(
+                        wantsJson()
+                                ? Json.object()
+                                        .put("topic", topic)
+                                        .put("partition", target)
+                                        .put("records", records)
+                                        .put("problems", problems)
+                                : "restored %d record(s) to partition %d of %s"
+                                        .formatted(records, target, topic));
+        if (problems > 0) {
+            throw new CommandFailure(
+                    directory
+                            + " is corrupt, so records may be missing: use the copy of another"
+                            + " node");
+        }
+    }
+
+    private void send(Producer producer, int target, Record record) {
+        requireNoFailure();
+        var copy =
+                new ProducerRecord(
+                        topic,
+                        target,
+                        record.keyBytes(),
+                        record.valueBytes(),
+                        record.headers(),
+                        record.timestampMs() < 0 ? null : record.timestampMs());
+        var _ = producer.send(copy).whenComplete((_, cause) -> failure.compareAndSet(null, cause));
+        records++;
+    }
+
+    private void requireNoFailure() {
+        var cause = failure.get();
+        if (cause != null) {
+            throw new CommandFailure(
+                    "a record was not written, so the copy in %s is incomplete: %s"
+                            .formatted(topic, cause.getMessage()),
+                    cause);
+        }
+    }
+
+    @Override
+    public void batch(InspectedBatch header, RecordBatch batch) {
+        if (batch.isControl()) {
+            return;
+        }
+        try {
+            var reader = RecordReader.open(batch);
+            while (reader.hasNext()) {
+                sink.accept(reader.next());
+            }
+        } catch (RecordFormatException e) {
+            problem(header.file(), header.position(), "records: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public void problem(Path file, long position, String text) {
+        problems++;
+        err().printf("warning: %s at byte %d: %s%n", file, position, text);
+    }
+}

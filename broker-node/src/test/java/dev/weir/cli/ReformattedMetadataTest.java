@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestNode;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+import dev.weir.record.RecordHeader;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// Follows the runbook's section on orphaned partitions.
+class ReformattedMetadataTest {
+
+    @TempDir private Path directory;
+
+    @Test
+    void recordsAreKeptReportedRestoredAndDeletedOnRequest() throws IOException {
+        try (var node = TestNode.start(directory.resolve("node"), Map.of())) {
+            run(node, "topic create orders --partitions 1").succeeded();
+            try (var client = WeirClient.connect("127.0.0.1:" + node.node().port());
+                    var producer = client.producer(ProducerConfig.DEFAULT)) {
+                var headers = List.of(RecordHeader.ofUtf8("trace", "7"));
+                long timestampMs = System.currentTimeMillis() - 60_000;
+                producer.send(
+                                new ProducerRecord(
+                                        "orders",
+                                        0,
+                                        new byte[] {-1},
+                                        new byte[] {0, '\n', -2},
+                                        headers,
+                                        timestampMs))
+                        .join();
+                producer.send(ProducerRecord.of("orders", new byte[] {1}, null)).join();
+            }
+            var written = storedRecords(node);
+            assertThat(written).hasSize(2).anyMatch(line -> line.contains("trace"));
+            var config = node.config();
+            var file =
+                    Files.writeString(
+                            directory.resolve("weir.properties"),
+                            "node.id=%d\ndata.dir=%s\n"
+                                    .formatted(config.nodeId(), config.dataDir()));
+
+            node.restart(
+                    () -> {
+                        assertThat(
+                                        config.metadataDir()
+                                                .toFile()
+                                                .renameTo(directory.resolve("lost").toFile()))
+                                .isTrue();
+                        var format =
+                                CommandResult.of(
+                                        "format --config "
+                                                + file
+                                                + " --cluster-id "
+                                                + config.clusterId());
+                        assertThat(format.err())
+                                .contains("warning: this node holds the records of 1 partition(s)");
+                    });
+
+            var health =
+                    CommandResult.await(
+                            () -> run(node, "cluster health"), out -> out.contains("ORPHANED"));
+            assertThat(health).contains("1 partition(s) in " + config.dataDir());
+            var listing = run(node, "broker delete-orphans 1 --dry-run").succeeded().strip();
+            var orphan = Path.of(listing.substring(listing.indexOf(config.dataDir().toString())));
+
+            run(node, "topic create orders --partitions 1 --config retention.ms=-1").succeeded();
+            assertThat(run(node, "log restore " + orphan + " --topic orders").succeeded())
+                    .contains("restored 2 record(s)");
+            assertThat(storedRecords(node))
+                    .as("the orphan and its copy")
+                    .isEqualTo(Stream.concat(written.stream(), written.stream()).toList());
+
+            assertThat(run(node, "broker delete-orphans 1").exitCode()).isEqualTo(1);
+            run(node, "broker delete-orphans 1 --yes --topic-id " + UUID.randomUUID()).succeeded();
+            assertThat(orphan).isDirectory();
+            run(node, "broker delete-orphans 1 --yes").succeeded();
+            assertThat(orphan).doesNotExist();
+            CommandResult.await(
+                    () -> run(node, "cluster health"), out -> out.startsWith("healthy"));
+        }
+    }
+
+    private static List<String> storedRecords(TestNode node) {
+        var dump = CommandResult.of("log dump --records " + node.config().dataDir()).succeeded();
+        return dump.lines().filter(line -> line.contains("\"offset\"")).toList();
+    }
+
+    private static CommandResult run(TestNode node, String line) {
+        return CommandResult.of(line + " --bootstrap 127.0.0.1:" + node.node().port());
+    }
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.OneLine;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.security.Access;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Caller;
+import dev.weir.broker.security.TopicKey;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.name.ConfigScope;
+import dev.weir.replica.storage.OrphanedPartition;
+import dev.weir.turns.StreamTimers;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/// Makes the administrative changes that delete records as a side effect, and only if the caller
+/// has allowed it. The same call previews and executes a change (ADR 29).
+///
+/// Kafka's protocol cannot express the permission, so its adapter calls [TopicAdmin] and
+/// [ConfigAdmin] directly. Thread-safe. Calls fail with, or throw, an [ApiException].
+public final class DeletionAdminService {
+
+    private static final long PLAN_TIMEOUT_MS = 10_000;
+    private static final Set<String> RETENTION_KEYS =
+            Set.of(
+                    ConfigKeys.RETENTION_MS.name(), ConfigKeys.RETENTION_BYTES.name(),
+                    ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.MIN_COMPACTION_LAG_MS.name());
+
+    private final MetadataSource metadata;
+    private final Access access;
+    private final AdminRoom admin;
+    private final NodeStorage.Locator nodes;
+    private final DeletionPlanner planner;
+
+    public DeletionAdminService(
+            MetadataSource metadata,
+            Access access,
+            EffectiveConfigs configs,
+            AdminRoom admin,
+            NodeStorage.Locator nodes) {
+        this.metadata = metadata;
+        this.access = access;
+        this.admin = admin;
+        this.nodes = nodes;
+        this.planner = new DeletionPlanner(metadata, configs, nodes);
+    }
+
+    /// The result of a change, and the records that it deletes.
+    public record Planned<T>(T result, DeletionPlan plan) {}
+
+    /// Calls [TopicAdmin#alter]. Fails with `DELETION_NOT_CONFIRMED` if the plan is not empty,
+    /// unless `allowsDeletion` is set or the change is only checked.
+    public CompletionStage<Planned<TopicAdmin.Altered>> alterTopic(
+            TopicKey key, TopicAdmin.Alteration change, boolean allowsDeletion, Caller caller) {
+        var topicId = access.topic(metadata.image(), key, caller, Operation.ALTER).topicId();
+        // By id, so that the plan and the change apply to the same topic.
+        var topic = new TopicKey.ById(topicId);
+        return apply(
+                new Request(
+                        new ConfigScope.Topic(topicId),
+                        change.configs(),
+                        change.isCheck(),
+                        allowsDeletion),
+                caller,
+                isCheck ->
+                        admin.topics()
+                                .alter(
+                                        topic,
+                                        new TopicAdmin.Alteration(
+                                                change.partitions(), change.configs(), isCheck),
+                                        caller));
+    }
+
+    /// Calls [ConfigAdmin#alter], with the same condition as [#alterTopic].
+    public CompletionStage<Planned<Changed<CommandResult.Done>>> alterConfigs(
+            ConfigAdmin.Scope scope,
+            SortedMap<String, Optional<String>> values,
+            boolean isCheck,
+            boolean allowsDeletion,
+            Caller caller) {
+        var target = admin.configs().target(scope, caller);
+        var resolved =
+                target instanceof ConfigScope.Topic(var topicId)
+                        ? new ConfigAdmin.Scope.Topic(new TopicKey.ById(topicId))
+                        : scope;
+        return apply(
+                new Request(target, values, isCheck, allowsDeletion),
+                caller,
+                isOnlyCheck -> admin.configs().alter(resolved, values, isOnlyCheck, caller));
+    }
+
+    private record Request(
+            ConfigScope scope,
+            Map<String, Optional<String>> values,
+            boolean isCheck,
+            boolean allowsDeletion) {}
+
+    /// @param change makes the change, or only validates it if its argument is true
+    private <T> CompletionStage<Planned<T>> apply(
+            Request request, Caller caller, Function<Boolean, CompletionStage<T>> change) {
+        if (Collections.disjoint(request.values().keySet(), RETENTION_KEYS)) {
+            return change.apply(request.isCheck())
+                    .thenApply(result -> new Planned<>(result, DeletionPlan.EMPTY));
+        }
+        // Validation also waits until this node's image has caught up with the controller's.
+        return change.apply(true)
+                .thenCompose(
+                        validated -> {
+                            long timeoutMs =
+                                    caller.timeLeftMs(StreamTimers.nowMs(), 2 * PLAN_TIMEOUT_MS)
+                                            / 2;
+                            return planner.plan(request.scope(), request.values(), timeoutMs)
+                                    .thenCompose(
+                                            plan -> {
+                                                if (request.isCheck()) {
+                                                    return CompletableFuture.completedStage(
+                                                            new Planned<>(validated, plan));
+                                                }
+                                                if (!plan.partitions().isEmpty()
+                                                        && !request.allowsDeletion()) {
+                                                    throw new ApiException(notConfirmed(plan));
+                                                }
+                                                return change.apply(false)
+                                                        .thenApply(
+                                                                result ->
+                                                                        new Planned<>(
+                                                                                result, plan));
+                                            });
+                        });
+    }
+
+    private static ApiError notConfirmed(DeletionPlan plan) {
+        var total = plan.total();
+        long records = total.records() + total.expiredRecords() + total.compactableRecords();
+        var unknown =
+                plan.unknownPartitions() == 0
+                        ? ""
+                        : ", and an unknown number from %d partition(s) without a responding leader"
+                                .formatted(plan.unknownPartitions());
+        return ApiError.of(
+                ErrorReason.DELETION_NOT_CONFIRMED,
+                "the change would delete up to %d record(s) from %d partition(s)%s; nothing was changed; preview the change, then confirm it"
+                        .formatted(
+                                records,
+                                plan.partitions().size() - plan.unknownPartitions(),
+                                unknown));
+    }
+
+    /// Lists the orphaned partitions of a node, and deletes them if `allowsDeletion` is set.
+    ///
+    /// @param topicIds the topics to select; empty selects all
+    public CompletionStage<List<OrphanedPartition>> deleteOrphans(
+            int nodeId, Set<UUID> topicIds, boolean allowsDeletion, Caller caller) {
+        access.requireCluster(caller, allowsDeletion ? Operation.ALTER : Operation.DESCRIBE);
+        ConfigAdmin.requireBroker(metadata.image(), nodeId);
+        return nodes.of(nodeId, caller.timeLeftMs(StreamTimers.nowMs(), ApiLimits.ACK_TIMEOUT_MS))
+                .orphans(topicIds, allowsDeletion)
+                .exceptionally(
+                        failure -> {
+                            throw new ApiException(
+                                    ApiError.of(
+                                            ErrorReason.NODE_UNREACHABLE,
+                                            "the request for orphaned partitions failed on node %d: %s; check the node and retry"
+                                                    .formatted(
+                                                            nodeId,
+                                                            OneLine.quote(
+                                                                    String.valueOf(
+                                                                            failure
+                                                                                    .getMessage())))));
+                        });
+    }
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+/// What stricter retention would delete. Records are counted as offsets, so the counts are upper
+/// bounds for a log that has been compacted.
+///
+/// @param records deleted by the next retention check
+/// @param bytes the size of their segments on one replica
+/// @param expiredRecords further records that are older than the new retention, and are deleted
+///   once the rest of their segment is that old too
+/// @param compactableRecords further records that become subject to compaction
+public record DeletionEstimate(
+        long records, long bytes, long expiredRecords, long compactableRecords) {
+
+    /// Nothing is deleted.
+    public static final DeletionEstimate NONE = new DeletionEstimate(0, 0, 0, 0);
+
+    DeletionEstimate plus(DeletionEstimate other) {
+        return new DeletionEstimate(
+                records + other.records,
+                bytes + other.bytes,
+                expiredRecords + other.expiredRecords,
+                compactableRecords + other.compactableRecords);
+    }
+}

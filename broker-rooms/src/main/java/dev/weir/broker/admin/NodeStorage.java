@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.replica.storage.OrphanedPartition;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/// Operations on the files of one node, which may be this one or another. Callers are authorized
+/// before. Implementations are thread-safe and do not block.
+public interface NodeStorage {
+
+    /// Estimates deletions in partitions that the node leads.
+    ///
+    /// @return the estimates by index in `queries`, without the partitions that the node cannot
+    ///   evaluate now; fails if the node does not respond
+    CompletableFuture<Map<Integer, DeletionEstimate>> estimate(List<RetentionQuery> queries);
+
+    /// Lists the node's orphaned partitions, and optionally deletes them durably.
+    ///
+    /// @param topicIds the topics to select; empty selects all
+    /// @return the selected partitions; fails if the node does not respond or its disk fails
+    CompletableFuture<List<OrphanedPartition>> orphans(Set<UUID> topicIds, boolean deletes);
+
+    /// Gives access to the storage of any node.
+    @FunctionalInterface
+    interface Locator {
+
+        /// @param timeoutMs how long each call to another node may take
+        NodeStorage of(int nodeId, long timeoutMs);
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.log.LogDirectory;
+import dev.weir.log.PartitionId;
+import dev.weir.log.checkpoint.CheckpointFile;
+
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// The contents of a data directory's `metadata-origin` file: the metadata under which its
+/// partitions were created. The layout is in `docs/formats.md`.
+///
+/// @param metadataId the id of the metadata log
+/// @param offset a metadata offset at or after the last assignment of a new partition
+/// @param orphans partitions that were created under other metadata
+record MetadataOrigin(UUID metadataId, long offset, Set<PartitionId> orphans) {
+
+    private static final int HEADER_BYTES = 24;
+    private static final int ORPHAN_BYTES = 20;
+
+    /// Returns the origin, or empty if the file is missing or corrupt. Blocks on the disk.
+    static Optional<MetadataOrigin> read(LogDirectory directory) {
+        if (!(file(directory).read() instanceof CheckpointFile.Content.Present(_, var payload))
+                || payload.remaining() < HEADER_BYTES
+                || (payload.remaining() - HEADER_BYTES) % ORPHAN_BYTES != 0) {
+            return Optional.empty();
+        }
+        var metadataId = new UUID(payload.getLong(), payload.getLong());
+        long offset = payload.getLong();
+        var orphans = new TreeSet<PartitionId>();
+        while (payload.hasRemaining()) {
+            orphans.add(
+                    new PartitionId(
+                            new UUID(payload.getLong(), payload.getLong()), payload.getInt()));
+        }
+        return Optional.of(new MetadataOrigin(metadataId, offset, orphans));
+    }
+
+    /// Replaces the file atomically. Durable on return.
+    void write(LogDirectory directory) {
+        var payload = ByteBuffer.allocate(HEADER_BYTES + orphans.size() * ORPHAN_BYTES);
+        put(payload, metadataId).putLong(offset);
+        orphans.forEach(id -> put(payload, id.topicId()).putInt(id.partition()));
+        file(directory).write(payload.array());
+    }
+
+    /// Whether the metadata that a process has registered with continues this one. A registration
+    /// comes after everything that earlier processes saw, unless the metadata was rolled back.
+    boolean isContinuedBy(UUID currentId, long registrationOffset) {
+        return metadataId.equals(currentId) && offset < registrationOffset;
+    }
+
+    private static ByteBuffer put(ByteBuffer payload, UUID id) {
+        return payload.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+    }
+
+    private static CheckpointFile file(LogDirectory directory) {
+        return new CheckpointFile(directory.disk(), directory.path(), "metadata-origin", "ORIG", 1);
+    }
+}
