@@ -11,6 +11,7 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
+import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.Tag;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,7 +68,7 @@ class SlowMachineIT {
             var dev = startOnTwoCores(builder.redirectError(directory.resolve("dev.log").toFile()));
             processes.add(dev);
             var ready = new BufferedReader(dev.inputReader(UTF_8)).readLine();
-            assertThat(ready).as("the ready line of weir dev").isNotNull();
+            assertThat(ready).as(Files.readString(directory.resolve("dev.log"))).isNotNull();
             var connection =
                     ConnectionConfig.of(
                             JsonParser.parseString(ready)
@@ -181,7 +183,7 @@ class SlowMachineIT {
     void pauseOfAllNodesCausesNoElectionAndNoIsrChange() {
         withLoad(
                 (_, cluster, client, load) -> {
-                    var before = Cluster.partitions(client, TOPIC);
+                    var before = partitionEpochs(client);
 
                     var result =
                             measure(
@@ -196,7 +198,7 @@ class SlowMachineIT {
                                     });
 
                     assertThat(result.elections).isZero();
-                    assertThat(Cluster.partitions(client, TOPIC)).isEqualTo(before);
+                    assertThat(partitionEpochs(client)).isEqualTo(before);
                 });
     }
 
@@ -235,7 +237,7 @@ class SlowMachineIT {
                 new Result(load.takeLongestGapMs(), client.admin().describeQuorum().term() - term);
         System.out.printf(
                 "%s: longest gap %d ms (of one partition %d ms), %d elections after term %d, %d"
-                    + " records%n",
+                        + " records%n",
                 name,
                 result.longestGapMs,
                 load.takeLongestGapOfOneMs(),
@@ -243,6 +245,12 @@ class SlowMachineIT {
                 term,
                 load.acknowledged() - acknowledged);
         return result;
+    }
+
+    private static List<Integer> partitionEpochs(WeirClient client) {
+        return Cluster.partitions(client, TOPIC).stream()
+                .map(TopicDescription.Partition::partitionEpoch)
+                .toList();
     }
 
     private static boolean leadsNothing(WeirClient client, int nodeId) {
