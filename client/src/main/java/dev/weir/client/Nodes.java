@@ -231,7 +231,8 @@ final class Nodes implements AutoCloseable {
                                 });
     }
 
-    /// Whether no node has ever answered at an address, and none does now. Blocks for up to 1 s.
+    /// Whether no node has ever answered at an address, and none does now. Blocks for up to the
+    /// lookup timeout.
     private boolean isDumb(String address) {
         if (isClosed || home.isProven(address)) {
             return false;
@@ -239,7 +240,7 @@ final class Nodes implements AutoCloseable {
         try {
             var unused =
                     MetadataServiceGrpc.newBlockingStub(channel(address))
-                            .withDeadlineAfter(ANSWER_MS, TimeUnit.MILLISECONDS)
+                            .withInterceptors(lookupDeadline())
                             .getServerInfo(GetServerInfoRequest.getDefaultInstance());
             return false;
         } catch (StatusRuntimeException e) {
