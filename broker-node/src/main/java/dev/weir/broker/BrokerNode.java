@@ -40,11 +40,13 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
+import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
 import dev.weir.replica.storage.DirectoryPorts;
+import dev.weir.replica.storage.PartitionRegistry;
 
 import io.grpc.Channel;
 import io.grpc.ServerServiceDefinition;
@@ -98,6 +100,7 @@ public final class BrokerNode implements AutoCloseable {
     private @Nullable GrpcServer server;
     private @Nullable NodeServices services;
     private @Nullable ClusterMembership membership;
+    private @Nullable PartitionRegistry partitions;
 
     private BrokerNode(BrokerConfig config, HaltCallback halt) {
         this.config = config;
@@ -202,6 +205,7 @@ public final class BrokerNode implements AutoCloseable {
                         new DirectoryPorts(ports, requests::directoryFailed),
                         opener);
         parts.add(Part.DATA, data::close);
+        partitions = data.partitions();
         data.observeFlushes(metrics::flushed);
         var loops = EventLoops.start(config.workerThreads());
         eventLoops = loops;
@@ -479,21 +483,22 @@ public final class BrokerNode implements AutoCloseable {
     /// Other nodes take over what this one leads, while its streams are still up.
     private void moveLeaders() {
         long waitMs = config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS);
+        long startNs = System.nanoTime();
         try {
-            int left =
+            var _ =
                     required(membership)
                             .stop(waitMs)
                             .get(waitMs + MOVE_GRACE_MS, TimeUnit.MILLISECONDS);
-            LOG.info("leaders have moved; {} partitions have nobody else to lead them", left);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.warn(
-                    "Waited {} ms for the controller to move this node's leaderships; stopping"
-                            + " without that: {}",
-                    waitMs + MOVE_GRACE_MS,
-                    e.toString());
+            LOG.warn("The controlled shutdown did not finish: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        LOG.info(
+                "Waited {} ms for the controller to move leaderships; this node still leads {}"
+                    + " partitions",
+                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs),
+                required(partitions).all().stream().filter(Partition::leads).count());
     }
 
     private void abandon() {

@@ -4,6 +4,9 @@ package dev.weir.cli;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.logging.Logging;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,6 +100,7 @@ final class ServerCommand implements Callable<Integer> {
         }
         var node = BrokerNode.launch(config);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));
+        node.problems().addSource(ServerCommand::logOutputProblem);
         endWithParent();
         node.awaitReady();
         preloading.join();
@@ -110,6 +114,19 @@ final class ServerCommand implements Callable<Integer> {
         // Only a signal ends a node.
         new CountDownLatch(1).await();
         return 0;
+    }
+
+    private static Optional<NodeProblem> logOutputProblem() {
+        if (!Logging.isOutputFailing()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new NodeProblem(
+                        HealthCode.LOG_OUTPUT_FAILING,
+                        Severity.DEGRADED,
+                        "standard error is blocked or rejects writes, so log lines are delayed or"
+                            + " dropped",
+                        "Check the process or disk that receives the node's log."));
     }
 
     /// Makes the server of the JVM's management beans beside everything else. The first to ask for
@@ -154,6 +171,7 @@ final class ServerCommand implements Callable<Integer> {
     /// Runs while the process ends. The exit code of a clean stop that a signal asked for is 0.
     private static void stop(BrokerNode node, Logger logger) {
         try {
+            Logging.beginShutdown();
             node.close();
             Logging.flushAndHalt(exitCode);
         } catch (RuntimeException e) {

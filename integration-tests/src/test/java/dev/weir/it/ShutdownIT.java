@@ -11,6 +11,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 
 /// A node stops in order, also if its peers stop at the same time or its log is not read.
 @Tag("long")
@@ -41,7 +42,7 @@ class ShutdownIT {
 
     @Test
     void nodeWithAStalledLogReaderServesStopsAndReportsAFailedStart() throws Exception {
-        try (var cluster = Cluster.start(directory, 1)) {
+        try (var cluster = Cluster.start(directory, 1, new WithJvmLog())) {
             var node = cluster.node(1);
             node.terminate();
             Files.writeString(node.config(), "log.level=debug\n", StandardOpenOption.APPEND);
@@ -65,6 +66,14 @@ class ShutdownIT {
 
                 assertThat(node.terminate()).isZero();
             }
+        }
+    }
+
+    /// Makes the JVM write log lines of its own to standard error.
+    private static final class WithJvmLog extends Cluster.Here {
+        @Override
+        public List<String> prefix(int node) {
+            return List.of("env", "WEIR_JVM_OPTS=-XX:TieredStopAtLevel=1 -Xlog:safepoint:stderr");
         }
     }
 }

@@ -32,6 +32,7 @@ final class LogQueue extends AsyncAppender {
     /// A single write that takes longer means that the reader has stalled.
     private static final long STALL_NS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final long FAILING_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long FLUSH_MAX_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -42,6 +43,8 @@ final class LogQueue extends AsyncAppender {
     private final AtomicLong finished = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
 
+    private volatile boolean isStopping;
+    private volatile boolean hasLastWriteFailed;
     private volatile boolean isWriting;
     private volatile long writeStartNs;
 
@@ -80,19 +83,30 @@ final class LogQueue extends AsyncAppender {
         long target = accepted.get();
         long startNs = System.nanoTime();
         while (finished.get() < target
-                && !isStalled()
+                && !isWritingFor(STALL_NS)
                 && System.nanoTime() - startNs < FLUSH_MAX_NS) {
             LockSupport.parkNanos(POLL_NS);
         }
         return finished.get() >= target;
     }
 
-    private boolean isStalled() {
-        return isWriting && System.nanoTime() - writeStartNs > STALL_NS;
+    /// See [Logging#beginShutdown].
+    void beginShutdown() {
+        isStopping = true;
+    }
+
+    /// Returns whether the last write failed, or the current one has taken 10 s.
+    boolean isOutputFailing() {
+        return hasLastWriteFailed || isWritingFor(FAILING_NS);
+    }
+
+    private boolean isWritingFor(long durationNs) {
+        return isWriting && System.nanoTime() - writeStartNs > durationNs;
     }
 
     @Override
-    protected void append(ILoggingEvent event) {
+    protected void append(ILoggingEvent logged) {
+        var event = isStopping && isRatisWarning(logged) ? asInfo(logged) : logged;
         var decision = repeats.decide(event);
         if (decision != RepeatLimiter.Decision.SUPPRESS) {
             super.append(event);
@@ -105,6 +119,18 @@ final class LogQueue extends AsyncAppender {
                             "More lines like the last one are left out for the rest of the"
                                     + " minute"));
         }
+    }
+
+    private static boolean isRatisWarning(ILoggingEvent event) {
+        return event.getLevel().isGreaterOrEqual(Level.WARN)
+                && event.getLoggerName().startsWith("org.apache.ratis.");
+    }
+
+    private ILoggingEvent asInfo(ILoggingEvent event) {
+        var cause = event.getThrowableProxy();
+        var message =
+                event.getFormattedMessage() + (cause == null ? "" : ": " + cause.getMessage());
+        return notice(event.getLoggerName(), Level.INFO, message);
     }
 
     @Override
@@ -148,7 +174,8 @@ final class LogQueue extends AsyncAppender {
         protected void append(ILoggingEvent event) {
             long number = finished.get() + 1;
             try {
-                if (!tryWrite(event)) {
+                hasLastWriteFailed = !tryWrite(event);
+                if (hasLastWriteFailed) {
                     dropped.incrementAndGet();
                 } else if (number == accepted.get() || number % EVENTS_MAX == 0) {
                     // At the end of the backlog, where the gap is, or periodically if it has none.

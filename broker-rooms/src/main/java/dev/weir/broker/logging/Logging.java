@@ -21,6 +21,9 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
 import java.util.Map;
 
 /// Sets up where log lines go, once, at the start of the process and before anything logs.
@@ -80,13 +83,44 @@ public final class Logging {
         return current == null ? 0 : current.dropped();
     }
 
+    /// Returns whether standard error is blocked or rejects writes.
+    public static boolean isOutputFailing() {
+        var current = queue;
+        return current != null && current.isOutputFailing();
+    }
+
+    /// From now on, logs the warnings and errors of Ratis as single INFO lines. Ratis reports each
+    /// call between voters that a shutdown interrupts, with a stack trace. The node logs real
+    /// failures of the quorum itself.
+    public static void beginShutdown() {
+        var current = queue;
+        if (current != null) {
+            current.beginShutdown();
+        }
+    }
+
     /// Writes the queued lines and ends the process without running shutdown hooks. A stalled
     /// reader delays this by at most 1 s, and a slow one by at most 5 s.
     public static void flushAndHalt(int exitCode) {
         try {
-            flush();
+            if (!flush()) {
+                exitNatively(exitCode);
+            }
         } finally {
             Runtime.getRuntime().halt(exitCode);
+        }
+    }
+
+    /// Calls `_exit`. A halt would hang if one of the JVM's own log lines is stuck in the output.
+    @SuppressWarnings("restricted") // every JVM of Weir is started with access to native code
+    private static void exitNatively(int exitCode) {
+        var linker = Linker.nativeLinker();
+        var signature = FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT);
+        var exit = linker.downcallHandle(linker.defaultLookup().findOrThrow("_exit"), signature);
+        try {
+            exit.invokeExact(exitCode);
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot call _exit", e);
         }
     }
 

@@ -173,6 +173,39 @@ class LoggingTest {
     }
 
     @Test
+    void outputCountsAsFailingUntilAWriteSucceeds() {
+        var output = new FaultyOutput();
+        output.failures = 1;
+        output.resumed.complete(null);
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, output);
+
+        LoggerFactory.getLogger("dev.weir.x").info("lost");
+        assertThat(text()).isEmpty();
+        assertThat(Logging.isOutputFailing()).isTrue();
+
+        LoggerFactory.getLogger("dev.weir.x").info("written");
+        assertThat(text()).contains("written");
+        assertThat(Logging.isOutputFailing()).isFalse();
+    }
+
+    @Test
+    void onlyErrorsOfRatisBecomeSingleInfoLinesDuringAShutdown() {
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, out);
+        var ratis = LoggerFactory.getLogger("org.apache.ratis.X");
+
+        ratis.error("before");
+        Logging.beginShutdown();
+        ratis.error("during", new IOException("CLOSING"));
+        LoggerFactory.getLogger("dev.weir.x").error("own");
+
+        assertThat(text().lines().map(line -> line.substring(line.indexOf(' ') + 1)))
+                .containsExactly(
+                        "ERROR org.apache.ratis.X - before",
+                        "INFO  org.apache.ratis.X - during: CLOSING",
+                        "ERROR dev.weir.x - own");
+    }
+
+    @Test
     void standardStreamsAndUncaughtExceptionsGoThroughTheQueue() throws InterruptedException {
         var stdout = System.out;
         var stderr = System.err;

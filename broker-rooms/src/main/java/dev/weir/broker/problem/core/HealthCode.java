@@ -23,6 +23,7 @@ public enum HealthCode {
     REPORT_INCOMPLETE,
     GC_OVERLOADED,
     CLOCK_UNRELIABLE,
+    LOG_OUTPUT_FAILING,
 
     // Disks.
     DISK_FAILED,
