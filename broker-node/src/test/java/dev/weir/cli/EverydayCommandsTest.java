@@ -163,9 +163,10 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aClusterInWhichAllIsWellIsHealthyAtOnce() {
+    void healthWaitSucceedsOnARunningCluster() {
         assertThat(run("cluster", "health", "--wait")).isZero();
-        assertThat(out.toString()).startsWith("healthy: ");
+        // A finding about the machine, such as a nearly full disk, does not prevent readiness.
+        assertThat(out.toString()).containsPattern("(?m)^(healthy: |ready for a rolling restart)");
     }
 
     @Test

@@ -144,8 +144,8 @@ final class AddressFindings {
                                 "Node %d accepts no connections at its client address %s"
                                         .formatted(node.nodeId(), address(node, Listener.CLIENT)),
                                 "No other node can connect to it, and Kafka clients need it for the"
-                                    + " partitions that the node leads. Check its"
-                                    + " advertised.address and the firewall."));
+                                        + " partitions that the node leads. Check its"
+                                        + " advertised.address and the firewall."));
             }
         }
     }

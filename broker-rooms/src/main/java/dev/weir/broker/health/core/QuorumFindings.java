@@ -30,6 +30,12 @@ final class QuorumFindings {
                 findings.add(unreachable(voter, quorum));
             }
         }
+        for (var voter : quorum.voters()) {
+            if (quorum.isAvailableVoter(voter.nodeId())
+                    && facts.image().brokers().broker(voter.nodeId()).isEmpty()) {
+                findings.add(unregistered(voter));
+            }
+        }
         return findings;
     }
 
@@ -53,6 +59,14 @@ final class QuorumFindings {
                         + " they are running, ask one of them: node "
                         + facts.nodeId()
                         + " may be cut off.");
+    }
+
+    private static ClusterFinding unregistered(Voter voter) {
+        return ClusterFinding.degraded(
+                HealthCode.NODE_DOWN,
+                Subject.node(voter.nodeId()),
+                "Node " + voter.nodeId() + " is a voter but has not registered as a broker",
+                "It is starting, or the controller rejects its registration. See its log.");
     }
 
     private static ClusterFinding unreachable(Voter voter, QuorumHealth quorum) {

@@ -24,6 +24,7 @@ import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
@@ -58,6 +59,7 @@ final class FactsBuilder {
     static final class Node {
         Endpoint clientAddress;
         Endpoint internalAddress;
+        boolean isRegistered = true;
         boolean isFenced;
         boolean responds = true;
         boolean isComplete = true;
@@ -231,6 +233,9 @@ final class FactsBuilder {
                                 7,
                                 false,
                                 new DeletedRecords(0, 3))));
+        IDS.stream()
+                .filter(id -> !node(id).isRegistered)
+                .forEach(id -> records.add(new BrokerRemoved(id, id)));
         return ClusterImage.EMPTY.with(records);
     }
 }

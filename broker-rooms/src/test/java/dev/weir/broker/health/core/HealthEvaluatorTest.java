@@ -89,6 +89,15 @@ class HealthEvaluatorTest {
     }
 
     @Test
+    void reportsVoterThatIsInContactButNotRegistered() {
+        cluster.node(3).isRegistered = false;
+        cluster.node(3).responds = false;
+
+        assertThat(only(HealthCode.NODE_DOWN, Status.DEGRADED, false).title())
+                .isEqualTo("Node 3 is a voter but has not registered as a broker");
+    }
+
+    @Test
     void reportsVoterThatNeverRespondedToThisController() {
         cluster.node(3).contactAgeMs = OptionalLong.empty();
 
