@@ -23,6 +23,7 @@ import dev.weir.broker.grpc.admin.MetadataService;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
 import dev.weir.broker.grpc.admin.QuorumQueries;
 import dev.weir.broker.grpc.admin.RemoteStorage;
+import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
 import dev.weir.broker.grpc.admin.TopicViews;
 import dev.weir.broker.grpc.fetch.FetchService;
 import dev.weir.broker.grpc.group.ConsumeStreams;
@@ -305,8 +306,12 @@ public final class NodeServices implements AutoCloseable {
         kafka =
                 new KafkaServices(
                         parts, router, access, senders, adminRoom, quorum, groupRoutes, timers);
+        var salvage =
+                new ReplicaSalvageGrpcHandler(
+                        metadata.countedBy(forNodes), parts.identity().nodeId(), parts.peers());
         forwardedServices =
                 List.of(
+                        salvage.bindService(),
                         groupsForNodes,
                         metadataForNodes,
                         StreamBindings.bind(
@@ -335,7 +340,8 @@ public final class NodeServices implements AutoCloseable {
                         StreamBindings.bind(new FetchService(fetch)),
                         new MetadataService(metadata, parts.identity(), topics, inquiry)
                                 .bindService(),
-                        new AdminService(metadata, topics, adminRoom, deletions).bindService(),
+                        new AdminService(metadata, topics, adminRoom, deletions, salvage)
+                                .bindService(),
                         new ExplainService(explain, survey.health()::health).bindService(),
                         new SurveyService(survey.room(), survey.health(), inquiry, surveyCalls)
                                 .bindService());

@@ -39,7 +39,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     static final String LIST = "'weir topic list' shows those there are";
     static final String CONFIG_HELP =
             "Sets a key of docs/configuration.md. Durations and sizes may have a unit: 30m, 12h,"
-                + " 7d, 10GiB.";
+                    + " 7d, 10GiB.";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -54,6 +54,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("alter", Alter::new),
                 new Subcommand("delete", Delete::new),
                 new Subcommand("delete-records", DeleteRecordsCommand::new),
+                new Subcommand("salvage", SalvageCommand::new),
                 new Subcommand("resend", ResendCommand::new));
     }
 

@@ -48,10 +48,12 @@ import dev.weir.api.v1.PastChange;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
+import dev.weir.api.v1.SalvagePartitionRequest;
 import dev.weir.api.v1.SurveyServiceGrpc;
 
 import org.jspecify.annotations.Nullable;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -171,6 +173,23 @@ public final class Admin {
         return ask(stub -> stub.describeReplicas(request)).getReplicasList().stream()
                 .map(ReplicaUsage::of)
                 .toList();
+    }
+
+    /// Brings back a partition that has no leader because its replicas have lost files. It keeps
+    /// every record that any replica still has, and never reuses an offset.
+    ///
+    /// @param timeout replaces the request timeout, because each replica reads its whole log
+    public SalvageResult salvagePartition(
+            TopicPartition partition, SalvageResult.Mode mode, Duration timeout) {
+        var request =
+                SalvagePartitionRequest.newBuilder()
+                        .setPartition(ref(partition))
+                        .setExecute(mode != SalvageResult.Mode.PREVIEW)
+                        .setIgnoreUnavailable(
+                                mode == SalvageResult.Mode.EXECUTE_IGNORING_UNAVAILABLE)
+                        .build();
+        return SalvageResult.of(
+                change(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
     }
 
     /// The configuration of a scope.

@@ -25,11 +25,11 @@ import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.ReplicaRequests;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.recovery.AfterFailure;
+import dev.weir.replica.recovery.DamagedCopy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionServices;
 import dev.weir.replica.shell.PartitionThreads;
-import dev.weir.replica.storage.AfterFailure;
-import dev.weir.replica.storage.DamagedCopy;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaChange;
 
@@ -74,7 +74,7 @@ final class NodeStorage implements PartitionRegistry {
     private final Map<PartitionId, ReplicaChange.Assigned> assigned = new TreeMap<>();
     private final Map<PartitionId, LocalPartition> open = new TreeMap<>();
     private final Runnable onFailed;
-    private final boolean isUnproven;
+    private boolean isUnproven;
     private final @Nullable Mending mending;
 
     /// Whose logs are damaged so that they cannot be opened.
@@ -216,6 +216,12 @@ final class NodeStorage implements PartitionRegistry {
     /// Whether the directory had failed, and was given back.
     boolean isUnproven() {
         return isUnproven;
+    }
+
+    @Override
+    public void markUnproven(UUID directoryId) {
+        directory.markUnproven();
+        isUnproven = true;
     }
 
     RunningMarker.PreviousStop previousStop() {

@@ -179,7 +179,7 @@ final class PlantedBugs {
                     new Plant(
                             "a log that was set aside is not filled again",
                             "H M",
-                            "replica-engine/src/main/java/dev/weir/replica/storage/DamagedCopy.java",
+                            "replica-engine/src/main/java/dev/weir/replica/recovery/DamagedCopy.java",
                             "return assignment.leaderId() != Assignment.NO_LEADER",
                             "return assignment.leaderId() < Assignment.NO_LEADER"),
                     inController(

@@ -169,6 +169,7 @@ final class SimBroker {
                         answerIsr(partition, number, outcome);
                 case LifecycleEffect.LivenessChanged(var isLive) ->
                         engine.trace("node " + node.id() + (isLive ? " is live" : " is fenced"));
+                case LifecycleEffect.MarkUnproven(var id) -> storage.markUnproven(id);
                 case LifecycleEffect.Waiting _ -> {}
                 case LifecycleEffect.LeadersMoved _ -> drain();
                 case LifecycleEffect.RejectedAsDuplicate(var reason) ->

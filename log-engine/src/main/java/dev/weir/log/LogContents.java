@@ -6,6 +6,7 @@ import dev.weir.log.compaction.CompactionRun;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.StateFiles;
+import dev.weir.log.salvage.SegmentRestore;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.Segment;
 import dev.weir.log.segment.SegmentList;
@@ -159,5 +160,37 @@ final class LogContents {
                     segments = segments.withoutLast();
                     segment.leave(Optional.of(gone));
                 });
+    }
+
+    /// Writes the small files and the given retained segments of a closed log again, and releases
+    /// the segments. One that cannot be restored does not stop the others.
+    ///
+    /// @throws LogException the first failure
+    void restore(List<Segment> lost) {
+        var failures = new ArrayList<LogException>();
+        try {
+            directory.raiseRecoveryPoint(partition, durableEndOffset);
+            files.create();
+            files.writeEpochs(epochs);
+            files.writeProducers(startOffset, startProducers);
+            files.writeLogStart(startOffset);
+            files.syncEntries(true);
+            for (var segment : lost) {
+                try {
+                    SegmentRestore.restore(files, segment, config.indexIntervalBytes());
+                } catch (LogException e) {
+                    failures.add(e);
+                }
+            }
+        } catch (LogException e) {
+            failures.add(e);
+        } finally {
+            lost.forEach(Segment::release);
+        }
+        if (!failures.isEmpty()) {
+            // Records may have been acknowledged before their flush.
+            directory.raiseRecoveryPoint(partition, endOffset);
+            throw failures.getFirst();
+        }
     }
 }

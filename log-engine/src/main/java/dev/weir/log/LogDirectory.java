@@ -8,6 +8,9 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.FailStopDisk;
 import dev.weir.log.disk.PooledDisk;
 import dev.weir.log.recovery.SetAsideLogs;
+import dev.weir.log.salvage.IntactLog;
+import dev.weir.log.salvage.LogRebuild;
+import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.segment.MapBudget;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.ReadBuffers;
@@ -20,6 +23,7 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +39,7 @@ import java.util.function.LongSupplier;
 ///
 /// After the first I/O error of any log in it nothing later is acknowledged from this directory:
 /// every log in it refuses appends and no flush proves anything. Reads go on. A full disk is not an
-/// I/O error.
+/// I/O error, and a failed read of a few pages counts as corruption of those pages.
 ///
 /// **Threading:** any thread.
 public final class LogDirectory implements AutoCloseable {
@@ -144,7 +148,12 @@ public final class LogDirectory implements AutoCloseable {
                                                 FailedMarker.write(
                                                         disk, path, failure.getMessage() + ""));
                             }
-                        });
+                        },
+                        failure ->
+                                LOG.warn(
+                                        "Part of a file is unreadable and is treated as corrupt;"
+                                                + " check the disk: {}",
+                                        failure.getMessage()));
         var directory = new LogDirectory(failStop, path, config, background, nonces);
         opened.set(true);
         directory.deleteRenamedAway();
@@ -220,13 +229,7 @@ public final class LogDirectory implements AutoCloseable {
         }
         var directory = path.resolve(partition.directoryName());
         if (disk.isDirectory(directory)) {
-            var gone =
-                    path.resolve(
-                            "%s.%016x%s"
-                                    .formatted(
-                                            partition.directoryName(),
-                                            nonces.getAsLong(),
-                                            SegmentFileName.GONE));
+            var gone = goneName(partition);
             disk.rename(directory, gone);
             disk.syncDirectory(path);
             inBackground(() -> deleteTree(gone));
@@ -237,26 +240,102 @@ public final class LogDirectory implements AutoCloseable {
     /// it for some days. Durable on return. The log is not open.
     ///
     /// @param nowMs wall time
-    /// @return where its files are now; empty if there were none
-    public Optional<Path> setAside(PartitionId partition, long nowMs) {
+    /// @return where its files are now
+    public Path setAside(PartitionId partition, long nowMs) {
+        // In this order: with a lower recovery point, recovery would delete what is still intact.
+        var aside = quarantine().add(partition, nowMs, raiseRecoveryPoint(partition, 0));
+        lowerRecoveryPoint(partition, 0);
+        return aside;
+    }
+
+    /// The logs that were set aside.
+    public SetAsideLogs quarantine() {
+        return new SetAsideLogs(disk, path);
+    }
+
+    /// Makes recovery refuse a closed log that ends below an offset. Durable on return.
+    ///
+    /// @return the recovery point
+    long raiseRecoveryPoint(PartitionId partition, long offset) {
         lock.lock();
         try {
             if (open.containsKey(partition)) {
                 throw new IllegalStateException("open: " + partition);
             }
+            long known = Math.max(recoveryPoint(partition), closedAt.getOrDefault(partition, 0L));
+            writeRecoveryPoints(Map.of(partition, Math.max(known, offset)));
             closedAt.remove(partition);
-            writeRecoveryPoints(Map.of(partition, 0L));
+            return Math.max(known, offset);
         } finally {
             lock.unlock();
         }
-        return disk.isDirectory(path.resolve(partition.directoryName()))
-                ? Optional.of(new SetAsideLogs(disk, path).add(partition, nowMs))
-                : Optional.empty();
     }
 
-    /// Removes logs that were set aside some days ago. Waits for the disk.
-    public void removeSetAside(long nowMs) {
-        new SetAsideLogs(disk, path).removeDue(nowMs);
+    /// Reads a partition's log and its pending quarantined logs completely. Changes nothing.
+    ///
+    /// @param highWatermark the last one known on this node
+    /// @param checkCancelled called regularly; throws to end the scan
+    public List<IntactLog> scanIntact(
+            PartitionId partition, long highWatermark, Runnable checkCancelled) {
+        var files = files(partition);
+        long knownEnd = Math.max(highWatermark, recoveryPoint(partition));
+        var logs = new ArrayList<>(List.of(IntactLog.scan(files, knownEnd, checkCancelled)));
+        for (var log : quarantine().pending()) {
+            if (log.partition().equals(partition)) {
+                logs.add(
+                        IntactLog.scan(files.in(log.directory()), log.endOffset(), checkCancelled));
+            }
+        }
+        return logs;
+    }
+
+    /// Writes the new segments of a salvaged log into a staging directory, which [#install] or
+    /// [#discard] takes away again, or else the next start.
+    ///
+    /// @param local from [#scanIntact]
+    public LogRebuild stage(
+            PartitionId partition,
+            SalvagePlan plan,
+            List<IntactLog> local,
+            LogRebuild.RemoteReader remote,
+            LogConfig logConfig) {
+        var staging = files(partition).in(goneName(partition));
+        var rebuild = new LogRebuild(staging, plan, local, remote, logConfig);
+        try {
+            rebuild.stage();
+            return rebuild;
+        } catch (RuntimeException e) {
+            discard(rebuild);
+            throw e;
+        }
+    }
+
+    /// Deletes a staging directory that was not installed.
+    public void discard(LogRebuild rebuild) {
+        if (disk.exists(rebuild.stagingDirectory())) {
+            deleteTree(rebuild.stagingDirectory());
+        }
+    }
+
+    /// Replaces a closed log with the staged one, and quarantines the files that it does not use.
+    /// Durable on return. If this is interrupted, recovery refuses the log, and it can be salvaged
+    /// again.
+    ///
+    /// @param nowMs wall time
+    public void install(PartitionId partition, LogRebuild rebuild, long nowMs) {
+        raiseRecoveryPoint(partition, rebuild.endOffset());
+        rebuild.install(files(partition), quarantine().add(partition, nowMs, 0));
+        lowerRecoveryPoint(partition, rebuild.endOffset());
+        quarantine().refilled(partition);
+    }
+
+    private Path goneName(PartitionId partition) {
+        return path.resolve(
+                "%s.%016x%s"
+                        .formatted(
+                                partition.directoryName(),
+                                nonces.getAsLong(),
+                                SegmentFileName.GONE));
     }
 
     private void deleteRenamedAway() {
@@ -297,6 +376,17 @@ public final class LogDirectory implements AutoCloseable {
     public boolean isUnproven() {
         // As it was found: a failure of this process is a matter of a later one.
         return unproven;
+    }
+
+    /// Makes [#isUnproven] true, for a failure that the directory could not record when it
+    /// happened. Call it before any log is opened. Durable on return.
+    public void markUnproven() {
+        LOG.warn(
+                "{} had an I/O error in an earlier run; records that were not flushed then are not"
+                        + " trusted",
+                path);
+        FailedMarker.suspect(disk, path, "the cluster recorded an I/O error of an earlier run");
+        unproven = true;
     }
 
     /// All logs are open that the directory is to have, each in the mode that such a directory

@@ -14,6 +14,7 @@ import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.segment.SegmentReader;
 
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -409,6 +410,33 @@ public final class PartitionLog implements AutoCloseable {
     /// What is durable now counts as old from here on: who reads it gets it checked. *Any thread.*
     void settle() {
         log.segments.last().ifPresent(Segment::settle);
+    }
+
+    /// Checks that the segments' files are still on disk under their names, at the cost of one
+    /// `stat` for each. Thread-safe; waits for the disk.
+    ///
+    /// @return a file that another program has deleted, replaced or shortened
+    public Optional<Path> findLostFile() {
+        return log.failure instanceof LogException.MissingFileException missing
+                ? Optional.of(missing.path())
+                : log.segments.all().stream()
+                        .filter(Segment::isFileLost)
+                        .map(Segment::path)
+                        .findFirst();
+    }
+
+    /// Closes a log that has lost files, without flushing it. No turn and no ticket may run.
+    ///
+    /// @return the task that writes the lost segments back from their file descriptors, as far as
+    ///   those are still open. It must be run once, before the log is opened again; it waits for
+    ///   the disk. If it throws, recovery refuses the log unless the log is complete after all
+    public Runnable closeForRestore() {
+        var all = log.segments.all().stream();
+        var lost =
+                all.filter(it -> it.sizeBytes() > 0 && it.isFileLost() && it.tryRetain()).toList();
+        var _ = log.fail(new LogException.MissingFileException(log.files.directory()));
+        close();
+        return () -> log.restore(lost);
     }
 
     /// Why the log takes no more appends, if it does not. *Any thread.*

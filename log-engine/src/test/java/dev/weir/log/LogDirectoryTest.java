@@ -171,14 +171,17 @@ class LogDirectoryTest {
         damaged.close();
         directory.checkpoint();
 
-        var aside = directory.setAside(partition(1), 1_000).orElseThrow();
+        var aside = directory.setAside(partition(1), 1_000);
 
         assertThat(directory.partitions()).isEmpty();
         assertThat(open(directory, 1).logEndOffset()).isZero();
-        directory.removeSetAside(1_000 + SetAsideLogs.KEPT_MS);
+        directory.quarantine().removeDue(1_000 + SetAsideLogs.KEPT_MS, _ -> false);
         assertThat(disk.isDirectory(aside)).isTrue();
         assertThat(disk.list(aside)).isNotEmpty();
-        directory.removeSetAside(1_001 + SetAsideLogs.KEPT_MS);
+        directory.quarantine().removeDue(1_001 + SetAsideLogs.KEPT_MS, _ -> true);
+        assertThat(disk.isDirectory(aside)).as("until the replica is refilled").isTrue();
+        directory.quarantine().refilled(partition(1));
+        directory.quarantine().removeDue(1_001 + SetAsideLogs.KEPT_MS, _ -> true);
         assertThat(disk.isDirectory(aside)).isFalse();
     }
 

@@ -97,4 +97,9 @@ public interface Partition {
 
     /// The last published state. May lag the owner by the current turn.
     PartitionStatus status();
+
+    /// What the controller has to know about this replica.
+    default Optional<PartitionStatus.Fault> fault() {
+        return status().fault();
+    }
 }

@@ -37,8 +37,12 @@ public record PartitionStatus(
 
     /// What can be wrong with a replica, the worst first.
     public enum Fault {
+        /// It takes no calls because files of its log are missing or corrupt.
+        LOST,
         /// It takes no calls.
         OFFLINE,
+        /// Its log was quarantined, and it has not been in sync since.
+        REFILLING,
         /// It takes no more records.
         FULL,
         /// Some of what it stored is not what was written.

@@ -14,6 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -79,6 +80,11 @@ final class WayDisk implements Disk {
     @Override
     public boolean isDirectory(Path path) {
         return disk.isDirectory(path);
+    }
+
+    @Override
+    public Optional<FileStatus> status(Path file) {
+        return disk.status(file);
     }
 
     @Override

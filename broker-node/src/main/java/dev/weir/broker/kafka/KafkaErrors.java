@@ -27,6 +27,8 @@ public final class KafkaErrors {
             case UNKNOWN_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
             case UNKNOWN_BROKER -> Errors.BROKER_ID_NOT_REGISTERED;
             case BROKER_IN_USE,
+                    SALVAGE_REQUIRED,
+                    SALVAGE_FAILED,
                     POLICY_VIOLATION,
                     DELETION_NOT_CONFIRMED,
                     NODE_UNREACHABLE,

@@ -5,17 +5,24 @@ import static dev.weir.broker.api.ApiClient.batch;
 import static dev.weir.broker.api.ApiClient.refusal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.ElectLeadersRequest;
+import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.ListOffsetsRequest;
 import dev.weir.api.v1.ListOffsetsResponse;
+import dev.weir.api.v1.OffsetRange;
+import dev.weir.api.v1.PartitionRef;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.SalvagePartitionRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.Subscribe;
@@ -39,6 +46,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /// What clients of a real node hear while its disk fails, hangs or rots.
 class FailingDiskTest {
@@ -75,6 +84,93 @@ class FailingDiskTest {
             assertThat(refusal(() -> client.append(other, batch("x"))).reason())
                     .isEqualTo(ErrorReason.LOG_DIR_OFFLINE);
             assertThat(node.halts()).isEmpty();
+        }
+    }
+
+    @Test
+    void startsWithoutRebootAfterFileSystemWasReadOnly() {
+        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+            var client = new ApiClient(node.channel());
+            var topic = client.createTopic("read-only", 1);
+            client.append(topic, batch("kept"));
+            disk.inject(_ -> new Fault.IoError());
+            refusal(() -> client.append(topic, batch("refused")));
+            awaitNoLeader(client, topic);
+
+            node.restart(() -> disk.inject(_ -> new Fault.None()));
+
+            var restarted = new ApiClient(node.channel());
+            restarted.append(topic, batch("later"));
+            assertThat(valuesOf(restarted.readAll(topic).getRecordsList()))
+                    .containsExactly("kept", "later");
+        }
+    }
+
+    @Test
+    void onlyReplicaThatLostSegmentIsSalvagedInsteadOfElectedUncleanly() {
+        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+            var topic = new ApiClient(node.channel()).createTopic("lost", 1);
+            new ApiClient(node.channel()).append(topic, batch("deleted"));
+            node.restart(() -> {});
+            new ApiClient(node.channel()).append(topic, batch("kept"));
+            var partition = PartitionRef.newBuilder().setTopic(topic);
+            var salvage =
+                    SalvagePartitionRequest.newBuilder()
+                            .setPartition(partition)
+                            .setExecute(true)
+                            .build();
+            assertThat(
+                            refusal(
+                                            () ->
+                                                    new ApiClient(node.channel())
+                                                            .admin()
+                                                            .salvagePartition(salvage))
+                                    .reason())
+                    .isEqualTo(ErrorReason.SALVAGE_FAILED);
+
+            node.restart(
+                    () ->
+                            disk.delete(
+                                    files(disk, directory.toAbsolutePath().resolve("data"))
+                                            .getFirst()));
+
+            var client = new ApiClient(node.channel());
+            awaitNoLeader(client, topic);
+            var unclean =
+                    ElectLeadersRequest.newBuilder()
+                            .addPartitions(partition)
+                            .setType(ElectionType.ELECTION_TYPE_UNCLEAN)
+                            .build();
+            assertThat(refusal(() -> client.admin().electLeaders(unclean)).reason())
+                    .isEqualTo(ErrorReason.SALVAGE_REQUIRED);
+            assertThat(client.admin().salvagePartition(salvage).getLostList())
+                    .containsExactly(OffsetRange.newBuilder().setEndOffset(1).build());
+            await(
+                    () ->
+                            catchThrowable(
+                                            () ->
+                                                    assertThat(read(client, topic, 1))
+                                                            .containsExactly("kept"))
+                                    == null);
+        }
+    }
+
+    private static void awaitNoLeader(ApiClient client, TopicRef topic) {
+        var describe = DescribeTopicRequest.newBuilder().setTopic(topic).build();
+        await(
+                () ->
+                        !client.metadata()
+                                .describeTopic(describe)
+                                .getTopic()
+                                .getPartitions(0)
+                                .hasLeader());
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime()).as("in time").isLessThan(deadlineNs);
+            LockSupport.parkNanos(20_000_000);
         }
     }
 

@@ -20,7 +20,7 @@ final class Messages {
     private Messages() {}
 
     static ReplicaMessage.OpenSession open(Lane lane) {
-        return new ReplicaMessage.OpenSession(SESSION, 2, new UUID(10, -11), lane, 12, -1, 7);
+        return new ReplicaMessage.OpenSession(SESSION, 2, new UUID(10, -11), lane, 12, -1, 7, true);
     }
 
     static ReplicaMessage.Ack ack(long end) {

@@ -13,8 +13,13 @@ import dev.weir.broker.security.Access;
 /// @param configs shows and changes configurations
 /// @param cluster who votes, who leads, who is gone
 /// @param records deletes records
+/// @param salvage brings back partitions whose replicas have lost files
 public record AdminRoom(
-        TopicAdmin topics, ConfigAdmin configs, ClusterAdmin cluster, RecordDeletions records) {
+        TopicAdmin topics,
+        ConfigAdmin configs,
+        ClusterAdmin cluster,
+        RecordDeletions records,
+        SalvageService salvage) {
 
     /// @param followed how far this node's replicas follow the image
     /// @param configs what counts on this node
@@ -31,6 +36,7 @@ public record AdminRoom(
                 new TopicAdmin(metadata, access, limits, configs, changes),
                 new ConfigAdmin(metadata, access, configs, changes),
                 new ClusterAdmin(metadata, access, changes),
-                new RecordDeletions(metadata, access, limits, configs, leaders, changes));
+                new RecordDeletions(metadata, access, limits, configs, leaders, changes),
+                new SalvageService(metadata, access, changes));
     }
 }

@@ -64,6 +64,7 @@ public final class ControllerErrors {
             case STALE_REGISTRATION, STALE_INCARNATION -> of(ErrorReason.NODE_NOT_READY, refusal);
             case UNSUPPORTED_VERSION -> of(ErrorReason.UNSUPPORTED, refusal);
             case BROKER_IN_USE -> of(ErrorReason.BROKER_IN_USE, refusal);
+            case SALVAGE_REQUIRED -> of(ErrorReason.SALVAGE_REQUIRED, refusal);
             case UNKNOWN_VOTER -> of(ErrorReason.UNKNOWN_VOTER, refusal);
             case VOTER_EXISTS -> of(ErrorReason.VOTER_EXISTS, refusal);
             case QUORUM_AT_RISK -> of(ErrorReason.QUORUM_AT_RISK, refusal);

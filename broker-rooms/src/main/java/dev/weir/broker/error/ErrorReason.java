@@ -86,6 +86,16 @@ public enum ErrorReason {
             Retry.YES,
             "Another change of the voters is on its way.",
             "Repeat after the delay in `RetryInfo`."),
+    SALVAGE_REQUIRED(
+            Retry.NO,
+            "Replicas of the partition have lost files. An unclean election would discard the"
+                    + " records that are still intact.",
+            "Run `weir topic salvage`."),
+    SALVAGE_FAILED(
+            Retry.NO,
+            "The partition needs no salvage, a replica is unavailable, or rebuilding the log"
+                    + " failed. No intact record was deleted.",
+            "Remove the cause that the message names, and run `weir topic salvage` again."),
     BROKER_IN_USE(
             Retry.NO,
             "The broker is live, or holds replicas.",
@@ -104,13 +114,13 @@ public enum ErrorReason {
     DELETION_NOT_CONFIRMED(
             Retry.NO,
             "The configuration change would delete stored records, or a partition leader could not"
-                + " report whether it would. Nothing was changed.",
+                    + " report whether it would. Nothing was changed.",
             "Review the `deletion_plan` that `validate_only` returns, then set `allow_deletion`"
-                + " (`--dry-run` and `--yes` on the command line)."),
+                    + " (`--dry-run` and `--yes` on the command line)."),
     NODE_UNREACHABLE(
             Retry.NO,
             "The request concerns the files of one node, which did not respond or could not carry"
-                + " it out.",
+                    + " it out.",
             "Check that the node runs (`weir cluster describe`) and read its log, then retry."),
     METADATA_OFFSET_UNAVAILABLE(
             Retry.NO,
@@ -154,7 +164,8 @@ public enum ErrorReason {
             "Ask for fewer; `QuotaFailure` says what was passed."),
     LOG_DIR_FULL(
             Retry.YES,
-            "The disk of the partition's leader is full. Nothing was stored; reads go on.",
+            "The disk of the partition's leader is full, or too few replicas are in sync because"
+                    + " their disks are. Nothing was stored; reads go on.",
             "Free space or delete topics, then repeat."),
     LOG_DIR_OFFLINE(
             Retry.YES,

@@ -140,7 +140,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
             case ProduceOutcome.LogDirFull(var reason) ->
                     error(
                             ErrorReason.LOG_DIR_FULL,
-                            "the leader of %s has no room: "
+                            "%s has no room for records: "
                                     + reason
                                     + "; nothing was stored, reads go on; free space");
             case ProduceOutcome.LogDirOffline(_, var outcomeUnknown) ->

@@ -4,6 +4,7 @@ package dev.weir.broker.lifecycle;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
+import dev.weir.log.LogException;
 import dev.weir.log.PartitionId;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
@@ -182,6 +183,11 @@ public final class ClusterMembership implements AutoCloseable {
             for (var effect : lifecycle.on(event, nowMs)) {
                 carryOut(effect);
             }
+        } catch (LogException e) {
+            expel(
+                    "a data directory failed in an earlier run and is still not writable; check and"
+                            + " remount its file system: "
+                            + e.getMessage());
         } catch (Throwable e) {
             // A broker whose membership is in doubt must not go on as if it were in order. An error
             // of the process would end the ticks, and nothing else.
@@ -239,8 +245,9 @@ public final class ClusterMembership implements AutoCloseable {
         var hangs = hangs();
         for (var partition : node.partitions().all()) {
             var status = partition.status();
-            if (status.fault().isPresent()) {
-                now.put(named(status), reported(status.fault().get()));
+            var fault = partition.fault();
+            if (fault.isPresent()) {
+                now.put(named(status), reported(fault.get()));
             } else if (hangs && status.durableEndOffset() < status.logEndOffset()) {
                 now.put(named(status), ReplicaFault.SLOW);
             }
@@ -274,6 +281,8 @@ public final class ClusterMembership implements AutoCloseable {
     private static ReplicaFault reported(PartitionStatus.Fault fault) {
         return switch (fault) {
             case OFFLINE -> ReplicaFault.OFFLINE;
+            case LOST -> ReplicaFault.LOST;
+            case REFILLING -> ReplicaFault.REFILLING;
             case FULL -> ReplicaFault.FULL;
             case DAMAGED -> ReplicaFault.DAMAGED;
         };
@@ -282,6 +291,7 @@ public final class ClusterMembership implements AutoCloseable {
     private void carryOut(LifecycleEffect effect) {
         switch (effect) {
             case LifecycleEffect.Call call -> call(call);
+            case LifecycleEffect.MarkUnproven(var id) -> node.partitions().markUnproven(id);
             case LifecycleEffect.Follow(var offset) -> node.follow().accept(offset);
             case LifecycleEffect.OpenSession _ ->
                     session = node.gateway().openSession(node.nodeId(), node.incarnation());

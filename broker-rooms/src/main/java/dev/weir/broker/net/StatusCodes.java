@@ -35,6 +35,8 @@ public final class StatusCodes {
             case QUORUM_AT_RISK,
                     VOTER_NOT_READY,
                     BROKER_IN_USE,
+                    SALVAGE_REQUIRED,
+                    SALVAGE_FAILED,
                     POLICY_VIOLATION,
                     DELETION_NOT_CONFIRMED,
                     NODE_UNREACHABLE,

@@ -53,7 +53,7 @@ final class FrameReader {
     private long incarnationLow;
     private long session;
     private int leaderEpoch;
-    private final long[] numbers = new long[OpenSession.HIGH_WATERMARK_FIELD_NUMBER + 1];
+    private final long[] numbers = new long[OpenSession.DISK_FULL_FIELD_NUMBER + 1];
     private final ByteBuffer[] parts = new ByteBuffer[2];
     private int body;
 
@@ -194,7 +194,8 @@ final class FrameReader {
                             lane(numbers[OpenSession.LANE_FIELD_NUMBER]),
                             numbers[OpenSession.FETCH_OFFSET_FIELD_NUMBER],
                             (int) numbers[OpenSession.LAST_EPOCH_PLUS_ONE_FIELD_NUMBER] - 1,
-                            numbers[OpenSession.HIGH_WATERMARK_FIELD_NUMBER]);
+                            numbers[OpenSession.HIGH_WATERMARK_FIELD_NUMBER],
+                            numbers[OpenSession.DISK_FULL_FIELD_NUMBER] != 0);
             case ToLeader.ACK_FIELD_NUMBER ->
                     new ReplicaMessage.Ack(
                             id,

@@ -157,7 +157,8 @@ final class FrameWriter {
                                     OpenSession.LAST_EPOCH_PLUS_ONE_FIELD_NUMBER,
                                     open.lastEpoch() + 1)
                             + int32(OpenSession.LANE_FIELD_NUMBER, number(open.lane()))
-                            + int64(OpenSession.HIGH_WATERMARK_FIELD_NUMBER, open.highWatermark());
+                            + int64(OpenSession.HIGH_WATERMARK_FIELD_NUMBER, open.highWatermark())
+                            + int32(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull() ? 1 : 0);
             case ReplicaMessage.Ack ack ->
                     int64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd())
                             + int64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd())
@@ -192,6 +193,7 @@ final class FrameWriter {
                 out.writeInt32(OpenSession.LAST_EPOCH_PLUS_ONE_FIELD_NUMBER, open.lastEpoch() + 1);
                 out.writeInt32(OpenSession.LANE_FIELD_NUMBER, number(open.lane()));
                 out.writeInt64(OpenSession.HIGH_WATERMARK_FIELD_NUMBER, open.highWatermark());
+                out.writeBool(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull());
             }
             case ReplicaMessage.Ack ack -> {
                 out.writeInt64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd());

@@ -168,9 +168,9 @@ public final class NodeMonitor {
 
     private static Kind kind(PartitionStatus.Fault fault) {
         return switch (fault) {
-            case OFFLINE -> Kind.OFFLINE;
+            case OFFLINE, LOST -> Kind.OFFLINE;
             case FULL -> Kind.FULL;
-            case DAMAGED -> Kind.CORRUPT;
+            case DAMAGED, REFILLING -> Kind.CORRUPT;
         };
     }
 

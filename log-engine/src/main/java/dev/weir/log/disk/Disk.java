@@ -42,6 +42,14 @@ public interface Disk {
     /// Whether a directory of this name is there.
     boolean isDirectory(Path path);
 
+    /// The identity and size of the file that a name refers to.
+    ///
+    /// @param key equal for two names or two moments if the file is the same (device and inode)
+    record FileStatus(Object key, long sizeBytes) {}
+
+    /// Returns the status of a file, or empty if there is no such file.
+    Optional<FileStatus> status(Path file);
+
     /// The entries of a directory as full paths, sorted by name. At most [#LIST_ENTRIES_MAX]
     /// entries: more is refused as a failed disk.
     List<Path> list(Path directory);

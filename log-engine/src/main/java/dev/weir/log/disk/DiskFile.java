@@ -3,6 +3,7 @@ package dev.weir.log.disk;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.function.LongConsumer;
 
 /// One open file.
 ///
@@ -12,6 +13,10 @@ import java.nio.file.Path;
 /// **Failure:** as [Disk]; after [#close] every call throws
 /// [dev.weir.log.LogException.LogClosedException].
 public interface DiskFile extends AutoCloseable {
+
+    /// The unit in which reads fail. A write that covers only a part of a page has to read the rest
+    /// first, so an unreadable page can only be overwritten as a whole.
+    int PAGE_BYTES = 4_096;
 
     /// The name under which it was opened. A rename does not change it.
     Path path();
@@ -45,6 +50,14 @@ public interface DiskFile extends AutoCloseable {
     /// @param destination its position moves by what was read
     /// @return bytes read: `destination.remaining()`, or fewer at the end of the file, 0 behind it
     int read(long position, ByteBuffer destination);
+
+    /// Reads like [#read(long, ByteBuffer)], and reports the pages that a [FailStopDisk] could not
+    /// read and returned as filler bytes. Other disks throw instead.
+    ///
+    /// @param onUnreadable receives the position at which each such page starts
+    default int read(long position, ByteBuffer destination, LongConsumer onUnreadable) {
+        return read(position, destination);
+    }
 
     /// On return all bytes and the size that calls had returned for before this one began are on
     /// stable storage (`fdatasync`).

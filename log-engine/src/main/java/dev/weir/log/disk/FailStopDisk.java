@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /// One log directory's disk, which stops at its first I/O error.
@@ -22,6 +23,10 @@ import java.util.function.Supplier;
 /// Reads, listings and mappings go on. A full disk, a missing file or a lack of file descriptors or
 /// memory stops nothing.
 ///
+/// A failed read of file contents loses nothing that was written, so it does not stop the disk. The
+/// caller gets filler bytes that fail its checksums, until the limits of [UnreadablePages] are
+/// reached.
+///
 /// Flushes of one file take turns, so that an error that the system reports once cannot reach one
 /// of two callers while the other hears success.
 ///
@@ -29,6 +34,7 @@ import java.util.function.Supplier;
 public final class FailStopDisk implements Disk {
 
     private final Disk disk;
+    private final UnreadablePages unreadable;
     private final Consumer<LogException.DiskFailedException> onFailure;
     private final AtomicReference<LogException.@Nullable DiskFailedException> failure =
             new AtomicReference<>();
@@ -36,6 +42,15 @@ public final class FailStopDisk implements Disk {
     /// @param disk what does the work
     /// @param onFailure told of the first failure, once, by the thread that met it; must not block
     public FailStopDisk(Disk disk, Consumer<LogException.DiskFailedException> onFailure) {
+        this(disk, onFailure, _ -> {});
+    }
+
+    /// @param onUnreadable receives the first failed read of each file; must not block
+    public FailStopDisk(
+            Disk disk,
+            Consumer<LogException.DiskFailedException> onFailure,
+            Consumer<LogException> onUnreadable) {
+        this.unreadable = new UnreadablePages(onUnreadable);
         this.disk = disk;
         this.onFailure = onFailure;
     }
@@ -66,6 +81,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public Optional<FileStatus> status(Path file) {
+        return reading(() -> disk.status(file));
+    }
+
+    @Override
     public List<Path> list(Path directory) {
         return reading(() -> disk.list(directory));
     }
@@ -78,11 +98,14 @@ public final class FailStopDisk implements Disk {
     @Override
     public void rename(Path from, Path to) {
         changing(from, "rename", () -> disk.rename(from, to));
+        unreadable.removeAll(from);
+        unreadable.removeAll(to);
     }
 
     @Override
     public void delete(Path path) {
         changing(path, "delete", () -> disk.delete(path));
+        unreadable.removeAll(path);
     }
 
     @Override
@@ -196,7 +219,12 @@ public final class FailStopDisk implements Disk {
 
         @Override
         public int read(long position, ByteBuffer destination) {
-            return reading(() -> file.read(position, destination));
+            return read(position, destination, _ -> {});
+        }
+
+        @Override
+        public int read(long position, ByteBuffer destination, LongConsumer onUnreadable) {
+            return reading(() -> unreadable.read(file, position, destination, onUnreadable));
         }
 
         @Override

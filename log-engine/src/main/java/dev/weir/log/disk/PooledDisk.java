@@ -79,6 +79,11 @@ public final class PooledDisk implements Disk {
     }
 
     @Override
+    public Optional<FileStatus> status(Path file) {
+        return disk.status(file);
+    }
+
+    @Override
     public List<Path> list(Path directory) {
         return pool.withDescriptor(() -> disk.list(directory));
     }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /// A file of a [PooledDisk]: open to its owner, and to the system while it is used.
 ///
@@ -215,6 +216,16 @@ final class PooledFile implements DiskFile {
         var current = use();
         try {
             return current.read(position, destination);
+        } finally {
+            done();
+        }
+    }
+
+    @Override
+    public int read(long position, ByteBuffer destination, LongConsumer onUnreadable) {
+        var current = use();
+        try {
+            return current.read(position, destination, onUnreadable);
         } finally {
             done();
         }

@@ -65,6 +65,11 @@ public final class RoomDisk implements Disk {
     }
 
     @Override
+    public Optional<FileStatus> status(Path file) {
+        return disk.status(file);
+    }
+
+    @Override
     public List<Path> list(Path directory) {
         return disk.list(directory);
     }

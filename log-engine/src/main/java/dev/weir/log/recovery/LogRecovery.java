@@ -22,8 +22,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.stream.Collectors;
 
 /// Makes a partition's directory into a log again: scans, decides by [SegmentRecovery], acts.
 ///
@@ -112,7 +110,7 @@ public final class LogRecovery {
             return new Outcome(List.of(), 0, 0, epochs, 0, findings);
         }
         CompactionFile.recover(files);
-        var bases = baseOffsets();
+        var bases = new ArrayList<>(files.segmentBaseOffsets());
         judge(bases);
         bases.removeAll(expired);
         removeLeftovers(bases);
@@ -131,18 +129,6 @@ public final class LogRecovery {
             segments.forEach(segment -> segment.leave(Optional.empty()));
             throw e;
         }
-    }
-
-    private List<Long> baseOffsets() {
-        return disk.list(files.directory()).stream()
-                .map(
-                        path ->
-                                SegmentFileName.offsetIn(
-                                        path.getFileName().toString(), SegmentFileName.LOG))
-                .filter(OptionalLong::isPresent)
-                .map(OptionalLong::getAsLong)
-                .sorted()
-                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     private void judge(List<Long> bases) {
@@ -219,7 +205,9 @@ public final class LogRecovery {
     }
 
     private Action refused(long base, Row row, SegmentScan.Result scan, boolean gap) {
-        if (request.mode() == RecoveryMode.KEEP_ALL) {
+        // The only copy keeps the segments above a missing one, for a salvage.
+        if (request.mode() == RecoveryMode.KEEP_ALL
+                || (gap && request.mode() == RecoveryMode.KEEP_VALID_PREFIX)) {
             throw new LogException.CorruptLogException(
                     files.log(base),
                     scan.end().position(),

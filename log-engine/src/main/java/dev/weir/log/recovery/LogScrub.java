@@ -2,6 +2,7 @@
 package dev.weir.log.recovery;
 
 import dev.weir.log.LogException;
+import dev.weir.log.disk.DiskFile;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.Segment;
 import dev.weir.log.segment.SegmentList;
@@ -10,9 +11,12 @@ import dev.weir.record.BatchCheck;
 import dev.weir.record.BatchValidator;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
@@ -125,6 +129,9 @@ public final class LogScrub {
         private int damagedParts;
         private int mendedParts;
 
+        /// Start positions of the pages that could not be read.
+        private final Set<Long> unreadable = new HashSet<>();
+
         Look(Segment segment, Order order) {
             this.segment = segment;
             this.order = order;
@@ -135,10 +142,10 @@ public final class LogScrub {
             var before = segment.damagesFound();
             for (var next = next(0, LOOK_BYTES); next.isPresent(); ) {
                 var part = next.get();
-                if (!isAsWritten(part)) {
-                    mendWithin(part);
-                }
-                next = next(part.to().position(), LOOK_BYTES);
+                next =
+                        next(
+                                isAsWritten(part) ? part.to().position() : mendWithin(part),
+                                LOOK_BYTES);
             }
             if (damagedParts > mendedParts) {
                 segment.noteDamage();
@@ -157,36 +164,88 @@ public final class LogScrub {
                 buffer = ByteBuffer.allocateDirect(part.sizeBytes());
             }
             buffer.clear().limit(part.sizeBytes());
-            segment.file().read(part.from().position(), buffer);
+            segment.file().read(part.from().position(), buffer, unreadable::add);
             lookedAtBytes += buffer.position();
             order.pace().accept(buffer.position());
             return part.isAsWritten(buffer.flip());
         }
 
-        private void mendWithin(SegmentPart damaged) {
-            for (var at = damaged.from().position(); at < damaged.to().position(); ) {
+        /// @return the position up to which the segment has been examined
+        private int mendWithin(SegmentPart damaged) {
+            var at = damaged.from().position();
+            while (at < damaged.to().position()) {
                 var one = next(at, 1).orElse(null);
                 if (one == null) {
-                    return; // It was cut meanwhile.
+                    return damaged.to().position(); // It was cut meanwhile.
                 }
                 // What lies below the start nobody reads, and nobody gives out.
                 if (one.to().offset() > order.startOffset() && !isAsWritten(one)) {
-                    damagedParts++;
-                    mendedParts += mend(one) ? 1 : 0;
+                    at = repairFrom(one);
+                } else {
+                    at = one.to().position();
                 }
-                at = one.to().position();
             }
+            return at;
         }
 
-        private boolean mend(SegmentPart part) {
-            var copy = copy(part).orElse(null);
-            if (copy == null || !isProved(part, copy)) {
+        /// Repairs a corrupt part, which is in the buffer, together with the following parts that
+        /// share an unreadable page with it: such a page has to be written at once.
+        ///
+        /// @return the end position of the last of these parts
+        private int repairFrom(SegmentPart first) {
+            var copies = new ArrayList<ByteBuffer>();
+            var isComplete = true;
+            var last = first;
+            while (true) {
+                var part = last;
+                var copy =
+                        isComplete
+                                ? copy(part).filter(it -> isProved(part, it))
+                                : Optional.<ByteBuffer>empty();
+                isComplete = copy.isPresent();
+                if (isComplete) {
+                    copies.add(copy.orElseThrow());
+                    DamagedBytes.keep(files, part, buffer, order.nowMs());
+                }
+                int end = part.to().position();
+                var following = splitsUnreadablePage(end) ? next(end, 1).orElse(null) : null;
+                if (following == null) {
+                    break;
+                }
+                last = following;
+                var _ = isAsWritten(last);
+            }
+            var range = new SegmentPart(first.from(), last.to());
+            damagedParts++;
+            mendedParts += isComplete && overwrite(range, copies) ? 1 : 0;
+            return range.to().position();
+        }
+
+        private boolean splitsUnreadablePage(long position) {
+            long inPage = position % DiskFile.PAGE_BYTES;
+            return inPage != 0 && unreadable.contains(position - inPage);
+        }
+
+        /// Pads the write to whole pages where they are unreadable, but only over bytes that are
+        /// not served: below the log start, or beyond the end of a sealed segment.
+        private boolean overwrite(SegmentPart range, List<ByteBuffer> copies) {
+            int from = range.from().position();
+            int to = range.to().position();
+            int before = splitsUnreadablePage(from) ? from % DiskFile.PAGE_BYTES : 0;
+            int after = splitsUnreadablePage(to) ? Math.floorMod(-to, DiskFile.PAGE_BYTES) : 0;
+            if ((before > 0 && range.from().offset() > order.startOffset())
+                    || (after > 0 && !(segment.isSealed() && to == segment.sizeBytes()))
+                    || from > segment.file().sizeBytes()) {
                 return false;
             }
-            DamagedBytes.keep(files, part, buffer, order.nowMs());
-            segment.file().write(part.from().position(), copy);
+            // One buffer: a gathering write uses the channel position, which belongs to the
+            // appends.
+            var bytes = ByteBuffer.allocate(before + range.sizeBytes() + after).position(before);
+            copies.forEach(bytes::put);
+            segment.file().write(from - before, bytes.clear());
             segment.file().flush();
-            return next(part.from().position(), 1).filter(this::isAsWritten).isPresent();
+            unreadable.removeIf(page -> page >= from - before && page < to);
+            return next(from, range.sizeBytes()).filter(this::isAsWritten).isPresent();
         }
 
         private boolean isProved(SegmentPart part, ByteBuffer copy) {

@@ -384,7 +384,9 @@ final class SegmentScan {
         return new Result(
                 sidecarState,
                 content,
-                endOffset < Math.max(request.recoveryPoint(), sealedEnd()),
+                // An unreadable page may hold records that were acknowledged after the checkpoint.
+                endOffset < Math.max(request.recoveryPoint(), sealedEnd())
+                        || window.isUnreadableAfter(endPosition),
                 index.end(endOffset, Math.toIntExact(endPosition)),
                 index,
                 epochs,

@@ -2,15 +2,20 @@
 package dev.weir.log.recovery;
 
 import dev.weir.log.PartitionId;
+import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /// Damaged logs that others have taken the place of, kept for a person: as directories
 /// `<partition>.<milliseconds since the Unix epoch>.damaged`.
@@ -36,18 +41,63 @@ public final class SetAsideLogs {
         this.path = path;
     }
 
-    /// Takes a partition's directory away. Durable on return.
+    /// Takes a partition's directory away, and marks it as pending until [#refilled]. Durable on
+    /// return.
     ///
+    /// @param endOffset an offset that the log is known to have reached
     /// @return where it is now
-    public Path add(PartitionId partition, long nowMs) {
+    public Path add(PartitionId partition, long nowMs, long endOffset) {
+        var directory = path.resolve(partition.directoryName());
         var aside = path.resolve("%s.%d%s".formatted(partition.directoryName(), nowMs, SUFFIX));
-        disk.rename(path.resolve(partition.directoryName()), aside);
+        if (disk.exists(aside)) {
+            return add(partition, nowMs + 1, endOffset);
+        }
+        disk.createDirectories(directory);
+        marker(directory).write(ByteBuffer.allocate(Long.BYTES).putLong(endOffset).array());
+        disk.rename(directory, aside);
         disk.syncDirectory(path);
         return aside;
     }
 
+    /// A quarantined log whose replica has not been refilled yet, so that it may hold the last copy
+    /// of records.
+    ///
+    /// @param endOffset an offset that the log is known to have reached
+    public record Pending(PartitionId partition, Path directory, long endOffset) {}
+
+    /// Lists the pending logs. Waits for the disk.
+    public List<Pending> pending() {
+        return disk.list(path).stream().flatMap(entry -> pending(entry).stream()).toList();
+    }
+
+    private Optional<Pending> pending(Path entry) {
+        if (sinceMs(entry).isEmpty() || !disk.exists(marker(entry).path())) {
+            return Optional.empty();
+        }
+        long endOffset =
+                marker(entry).read() instanceof CheckpointFile.Content.Present(_, var payload)
+                        ? payload.getLong()
+                        : 0;
+        var name = entry.getFileName().toString();
+        return PartitionId.ofDirectoryName(name.substring(0, name.indexOf('.')))
+                .map(partition -> new Pending(partition, entry, endOffset));
+    }
+
+    /// Records that the partition's log is complete again. Durable on return.
+    public void refilled(PartitionId partition) {
+        pending().stream()
+                .filter(log -> log.partition().equals(partition))
+                .forEach(log -> marker(log.directory()).delete());
+    }
+
+    private CheckpointFile marker(Path directory) {
+        return new CheckpointFile(disk, directory, "refill-pending", "RFIL", 1);
+    }
+
     /// Removes those whose time is over, or for which there is no room.
-    public void removeDue(long nowMs) {
+    ///
+    /// @param isNeeded whether the pending logs of a partition have to stay in any case
+    public void removeDue(long nowMs, Predicate<PartitionId> isNeeded) {
         record Kept(Path directory, long sinceMs) {}
         var all = new ArrayList<Kept>();
         for (var entry : disk.list(path)) {
@@ -55,6 +105,9 @@ public final class SetAsideLogs {
         }
         all.sort(Comparator.comparingLong(Kept::sinceMs));
         for (var kept : all) {
+            if (pending(kept.directory()).map(Pending::partition).filter(isNeeded).isPresent()) {
+                continue;
+            }
             var isDue = nowMs - kept.sinceMs() > KEPT_MS;
             if (isDue || disk.usableBytes(path) < FREE_BYTES_MIN) {
                 disk.list(kept.directory()).forEach(disk::delete);

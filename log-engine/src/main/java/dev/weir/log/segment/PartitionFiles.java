@@ -55,6 +55,11 @@ public final class PartitionFiles {
         return directory;
     }
 
+    /// Returns the files of the same partition in another directory of this disk.
+    public PartitionFiles in(Path otherDirectory) {
+        return new PartitionFiles(context, otherDirectory, partition, directoryId, nonces);
+    }
+
     /// What all segments share.
     public SegmentContext context() {
         return context;
@@ -299,11 +304,20 @@ public final class PartitionFiles {
         CheckpointFile.replace(disk(), directory, name, snapshot);
     }
 
+    /// Base offsets of the segment files, ascending.
+    public List<Long> segmentBaseOffsets() {
+        return offsetsInNames(SegmentFileName.LOG);
+    }
+
     /// Offsets at which there are producer states, rising.
     public List<Long> producerSnapshots() {
+        return offsetsInNames(SegmentFileName.PRODUCERS);
+    }
+
+    private List<Long> offsetsInNames(String suffix) {
         return disk().list(directory).stream()
                 .map(path -> path.getFileName().toString())
-                .map(name -> SegmentFileName.offsetIn(name, SegmentFileName.PRODUCERS))
+                .map(name -> SegmentFileName.offsetIn(name, suffix))
                 .filter(OptionalLong::isPresent)
                 .map(OptionalLong::getAsLong)
                 .sorted()

@@ -27,6 +27,7 @@ public final class ScanWindow {
     private ByteBuffer window;
     private long windowAt;
     private long bytesRead;
+    private long lastUnreadablePage = -1;
 
     /// @param sizeBytes where to stop, at most the file's size
     public ScanWindow(DiskFile file, long sizeBytes) {
@@ -38,6 +39,11 @@ public final class ScanWindow {
     /// Bytes read so far.
     public long bytesRead() {
         return bytesRead;
+    }
+
+    /// Whether a read has failed for a page that reaches beyond this position.
+    public boolean isUnreadableAfter(long position) {
+        return lastUnreadablePage >= 0 && lastUnreadablePage + DiskFile.PAGE_BYTES > position;
     }
 
     /// Checks the batch at a position: header, completeness, CRC.
@@ -109,6 +115,19 @@ public final class ScanWindow {
         return true;
     }
 
+    /// Returns the first position at or after `from` that has a header's magic byte in the right
+    /// place, or the size if there is none.
+    public long nextPossibleHeader(long from) {
+        for (var at = from; at + RecordBatchFormat.HEADER_BYTES <= sizeBytes; at++) {
+            load(at, RecordBatchFormat.HEADER_BYTES);
+            int magicAt = (int) (at - windowAt) + RecordBatchFormat.MAGIC_AT;
+            if (magicAt < window.limit() && window.get(magicAt) == RecordBatchFormat.MAGIC) {
+                return at;
+            }
+        }
+        return sizeBytes;
+    }
+
     /// Makes the window hold these bytes.
     private void load(long position, int count) {
         if (position >= windowAt && position + count <= windowAt + window.limit()) {
@@ -119,7 +138,11 @@ public final class ScanWindow {
         }
         window.clear();
         window.limit((int) Math.min(window.capacity(), sizeBytes - position));
-        bytesRead += file.read(position, window);
+        bytesRead +=
+                file.read(
+                        position,
+                        window,
+                        page -> lastUnreadablePage = Math.max(lastUnreadablePage, page));
         window.flip();
         windowAt = position;
     }

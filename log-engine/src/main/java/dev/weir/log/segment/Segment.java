@@ -2,6 +2,7 @@
 package dev.weir.log.segment;
 
 import dev.weir.log.LogException;
+import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.record.RecordBatches;
 
@@ -28,6 +29,7 @@ public final class Segment {
     private final SegmentIdentity identity;
     private final Path path;
     private final DiskFile file;
+    private final Optional<Object> fileKey;
     private final Sidecar sidecar;
     private final SegmentIndex index;
     private final long createdMs;
@@ -80,6 +82,7 @@ public final class Segment {
         this.path = files.path();
         this.currentPath = path;
         this.file = files.file();
+        this.fileKey = context.disk().status(path).map(Disk.FileStatus::key);
         this.sidecar = files.sidecar();
         this.index = index;
         this.createdMs = createdMs;
@@ -379,6 +382,25 @@ public final class Segment {
         endLock.lock();
         try {
             removal.run();
+        } finally {
+            endLock.unlock();
+        }
+    }
+
+    /// Whether another program has deleted, replaced or shortened the file of batches. Thread-safe;
+    /// waits for the disk. Returns `false` while the log itself changes the segment's files.
+    public boolean isFileLost() {
+        if (!endLock.tryLock()) {
+            return false;
+        }
+        try {
+            int bytes = sizeBytes;
+            return context.disk()
+                            .status(path)
+                            .filter(now -> now.sizeBytes() >= bytes)
+                            .filter(now -> fileKey.equals(Optional.of(now.key())))
+                            .isEmpty()
+                    && !sidecar.hasLeft();
         } finally {
             endLock.unlock();
         }

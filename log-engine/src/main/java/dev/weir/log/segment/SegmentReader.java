@@ -53,6 +53,10 @@ public final class SegmentReader {
     ///   offset and limit
     public static Optional<LogSlice> readRecent(
             SegmentContext context, Segment segment, Request request) {
+        if (segment.isDamaged()) {
+            // Touching an unreadable page of a mapping raises SIGBUS.
+            return Optional.empty();
+        }
         var end = segment.sizeBytes();
         var held = segment.mapping().retain();
         if (held.isEmpty()) {
@@ -99,9 +103,10 @@ public final class SegmentReader {
                             extent.baseOffset(),
                             extent.nextOffset(),
                             region::release));
-        } catch (InternalError e) {
-            // How Java reports a page that could not be read.
-            throw new LogException.DiskFailedException(segment.path(), "mapped read", e);
+        } catch (InternalError _) {
+            // Java reports SIGBUS this way. A read through the channel finds out what is corrupt.
+            segment.noteDamage();
+            return Optional.empty();
         } finally {
             if (!keep) {
                 region.release();

@@ -28,7 +28,7 @@ public final class Sidecar implements AutoCloseable {
     private @Nullable DiskFile file;
     private int entriesWritten;
     private boolean ended;
-    private boolean left; // guarded by lock
+    private volatile boolean left; // written under lock
 
     private Sidecar(Disk disk, Path path, SegmentIdentity identity, @Nullable DiskFile file) {
         this.disk = disk;
@@ -184,6 +184,11 @@ public final class Sidecar implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /// Whether [#leave] has been called.
+    boolean hasLeft() {
+        return left;
     }
 
     private Optional<DiskFile> openFile() {

@@ -37,6 +37,9 @@ final class FileNode implements Node {
     /// Sizes the file had since `durableSize`, newest last.
     private final List<Integer> unsyncedSizes = new ArrayList<>();
 
+    /// Numbers of the pages that cannot be read until they are overwritten as a whole.
+    final BitSet unreadablePages = new BitSet();
+
     private final List<byte[]> mappings = new ArrayList<>();
 
     int size() {
@@ -160,6 +163,7 @@ final class FileNode implements Node {
         var after = new FileNode();
         durableShared = true;
         after.durable = durable;
+        after.unreadablePages.or(unreadablePages);
         after.durableSize = durableSize;
         if (!unsyncedSizes.isEmpty() && random.nextDouble() < policy.sizes()) {
             var newest = policy.sizes() >= 1;
@@ -192,6 +196,7 @@ final class FileNode implements Node {
         copy.durable = durable;
         copy.durableSize = durableSize;
         copy.unsynced.or(unsynced);
+        copy.unreadablePages.or(unreadablePages);
         copy.unsyncedSizes.addAll(unsyncedSizes);
         return copy;
     }

@@ -100,6 +100,12 @@ public final class SimulatedDisk implements Disk {
         return node(file) instanceof FileNode node && node.rot(position, mask);
     }
 
+    /// Makes reads and partial writes of the page at this position fail, like a bad sector does,
+    /// until the whole page is overwritten.
+    public synchronized void makeUnreadable(Path file, int position) {
+        ((FileNode) node(file)).unreadablePages.set(position / DiskFile.PAGE_BYTES);
+    }
+
     /// Changes bits for readers alone, without any operation: for a look at what was there before
     /// [#rot], after which they are changed back.
     public synchronized void changeCache(Path file, int position, int mask) {
@@ -152,6 +158,13 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized boolean isDirectory(Path path) {
         return exists(path) && node(path) instanceof DirectoryNode;
+    }
+
+    @Override
+    public synchronized Optional<FileStatus> status(Path file) {
+        return exists(file) && node(file) instanceof FileNode node
+                ? Optional.of(new FileStatus(node, node.size()))
+                : Optional.empty();
     }
 
     @Override

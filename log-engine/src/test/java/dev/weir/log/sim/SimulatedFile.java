@@ -6,6 +6,7 @@ import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.FileBounds;
 import dev.weir.log.disk.MappedBytes;
 
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -85,6 +86,13 @@ final class SimulatedFile implements DiskFile {
     }
 
     private void write(int position, byte[] bytes, Fault fault) {
+        int end = position + bytes.length;
+        for (int edge : new int[] {position, end}) {
+            if (edge % PAGE_BYTES != 0 && node.unreadablePages.get(edge / PAGE_BYTES)) {
+                throw SimulatedDisk.ioError(path, DiskOperation.Kind.WRITE);
+            }
+        }
+        node.unreadablePages.clear(position / PAGE_BYTES, end / PAGE_BYTES);
         switch (fault) {
             case Fault.None _ -> node.write(position, bytes);
             case Fault.IoError _ -> throw SimulatedDisk.ioError(path, DiskOperation.Kind.WRITE);
@@ -116,6 +124,12 @@ final class SimulatedFile implements DiskFile {
         synchronized (disk) {
             refuseWhenClosed();
             FileBounds.checkRead(path, position);
+            int bad = node.unreadablePages.nextSetBit((int) (position / PAGE_BYTES));
+            long end = Math.min(node.size(), position + destination.remaining());
+            if (bad >= 0 && position < end && (long) bad * PAGE_BYTES < end) {
+                throw new LogException.DiskFailedException(
+                        path, "read", new IOException("Input/output error"));
+            }
             return position >= node.size() ? 0 : node.read((int) position, destination);
         }
     }

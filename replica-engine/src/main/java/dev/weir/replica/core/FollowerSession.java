@@ -50,6 +50,9 @@ final class FollowerSession {
     /// Readers wait at the follower, as it says.
     private boolean readersWait;
 
+    /// As the follower reported when it opened the current session.
+    private boolean isDiskFull;
+
     FollowerSession(int nodeId, long logEnd, long nowMs) {
         this.nodeId = nodeId;
         caughtUpMs = nowMs;
@@ -68,6 +71,15 @@ final class FollowerSession {
 
     Lane lane() {
         return lane;
+    }
+
+    /// Whether the follower reported a full disk in its current session.
+    boolean isDiskFull() {
+        return isDiskFull && id != null;
+    }
+
+    void setDiskFull(boolean isDiskFull) {
+        this.isDiskFull = isDiskFull;
     }
 
     boolean isAccepted() {

@@ -126,7 +126,8 @@ final class FollowerSide implements Side {
                                 newLane,
                                 end,
                                 isEmpty ? -1 : context.log().latestEpoch(),
-                                context.highWatermark().offset())));
+                                context.highWatermark().offset(),
+                                context.isDiskFull())));
     }
 
     /// The session is over; a new one is opened after a pause.

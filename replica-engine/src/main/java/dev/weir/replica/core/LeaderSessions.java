@@ -175,6 +175,7 @@ final class LeaderSessions {
         noteLag(follower);
         stop(follower);
         follower.begin(open.session(), open.lane());
+        follower.setDiskFull(open.isDiskFull());
         answer(follower, open);
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -179,6 +181,35 @@ final class LeaderSide implements Side {
                 .mapToLong(ReplicaEnd::durableOffset)
                 .min()
                 .orElse(0);
+    }
+
+    /// Returns the error for `acks=all` if the ISR is below its minimum only because disks are
+    /// full. The leader then appends nothing, so it would never find a full disk by itself.
+    ProduceOutcome.@Nullable LogDirFull fullDisks() {
+        var committed = context.committed();
+        int missing = committed.isrMin(context.config()) - committed.isr().size();
+        if (missing <= 0) {
+            return null;
+        }
+        var full =
+                committed.replicaIdsAscending().stream()
+                        .filter(
+                                node ->
+                                        !committed.isr().contains(node)
+                                                && committed.isEligible(node))
+                        .filter(
+                                node ->
+                                        sessions.follower(node)
+                                                .filter(FollowerSession::isDiskFull)
+                                                .isPresent())
+                        .toList();
+        return full.size() < missing
+                ? null
+                : new ProduceOutcome.LogDirFull(
+                        "the disks of nodes "
+                                + full
+                                + " are full, so fewer replicas than min.insync.replicas are in"
+                                + " sync");
     }
 
     /// How far all replicas are, this one first.

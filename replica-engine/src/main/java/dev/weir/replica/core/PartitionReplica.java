@@ -314,10 +314,14 @@ public final class PartitionReplica {
         if (draining) {
             return new ProduceOutcome.Closed(false);
         }
+        if (shortage == null && produce.acks() == Acks.ALL && side instanceof LeaderSide leader) {
+            return leader.fullDisks();
+        }
         return shortage;
     }
 
     private void onAppended(long endOffset) {
+        context.setDiskFull(false);
         appendRefused = false;
         side.onAppended(endOffset);
         produces.onAppended();
@@ -325,6 +329,7 @@ public final class PartitionReplica {
     }
 
     private void onAppendRefused(ProduceOutcome refusal) {
+        context.setDiskFull(refusal instanceof ProduceOutcome.LogDirFull);
         appendRefused = true;
         ends.appendRefused();
         produces.onAppendRefused(refusal);

@@ -23,6 +23,7 @@ final class ReplicaContext {
 
     private List<ReplicaEffect> effects = List.of();
     private long nowMs;
+    private boolean isDiskFull;
 
     ReplicaContext(ReplicaIdentity identity, LogState state, LogQuery log, ReplicaLimits limits) {
         this.identity = identity;
@@ -106,6 +107,15 @@ final class ReplicaContext {
             }
         }
         return epoch;
+    }
+
+    /// Whether the last append, in any role, was refused for lack of disk space.
+    boolean isDiskFull() {
+        return isDiskFull;
+    }
+
+    void setDiskFull(boolean isDiskFull) {
+        this.isDiskFull = isDiskFull;
     }
 
     CommittedState committed() {

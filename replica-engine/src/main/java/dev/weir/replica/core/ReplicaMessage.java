@@ -32,6 +32,7 @@ public sealed interface ReplicaMessage {
     /// @param fetchOffset the follower's log end, exclusive
     /// @param lastEpoch epoch of its last batch; -1 if its log is empty
     /// @param highWatermark the follower's: a leader that lacks what is below it can say so
+    /// @param isDiskFull whether the follower's last append was refused for lack of disk space
     record OpenSession(
             SessionId session,
             int leaderEpoch,
@@ -39,8 +40,30 @@ public sealed interface ReplicaMessage {
             Lane lane,
             long fetchOffset,
             int lastEpoch,
-            long highWatermark)
-            implements ToLeader {}
+            long highWatermark,
+            boolean isDiskFull)
+            implements ToLeader {
+
+        /// Opens a session for a follower whose disk has space.
+        public OpenSession(
+                SessionId session,
+                int leaderEpoch,
+                UUID directoryId,
+                Lane lane,
+                long fetchOffset,
+                int lastEpoch,
+                long highWatermark) {
+            this(
+                    session,
+                    leaderEpoch,
+                    directoryId,
+                    lane,
+                    fetchOffset,
+                    lastEpoch,
+                    highWatermark,
+                    false);
+        }
+    }
 
     /// How far the follower's log reaches. Never sent before the session's first push was accepted.
     ///

@@ -73,6 +73,7 @@ public final class LocalPartition implements Partition {
     private volatile Compaction compaction = Compaction.OFF;
 
     private final OtherCopies copies;
+    private volatile boolean isRefilling;
 
     /// @param log open and recovered; the partition's own from now on
     /// @param highWatermark the checkpointed one, 0 if there is none
@@ -314,6 +315,19 @@ public final class LocalPartition implements Partition {
                 view.isAhead(),
                 turns.isOutOfRoom(),
                 log.scrub().isDamaged());
+    }
+
+    /// Sets whether the log replaces a quarantined one and has not been in sync yet.
+    public void setRefilling(boolean isRefilling) {
+        this.isRefilling = isRefilling;
+    }
+
+    @Override
+    public Optional<PartitionStatus.Fault> fault() {
+        var fault = status().fault();
+        return isRefilling && !fault.equals(Optional.of(PartitionStatus.Fault.OFFLINE))
+                ? Optional.of(PartitionStatus.Fault.REFILLING)
+                : fault;
     }
 
     private static Optional<String> offlineReason(ReplicaView view) {

@@ -59,6 +59,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final long REOPEN_MS = 10_000;
 
+    /// How soon a segment is noticed that another program has deleted or replaced.
+    private static final long FILE_CHECK_MS = 5_000;
+
     /// One check seals an overdue segment, and the next one compacts it.
     private static final long COMPACTION_LAG_CHECK_MS = 5_000;
 
@@ -422,10 +425,21 @@ public final class DataDirectory implements AutoCloseable {
         checkpoints.wake();
         scrubber.start();
         every(REOPEN_MS, "partitions to open again", partitions::reopen);
+        every(FILE_CHECK_MS, "check of segment files", this::checkFiles);
         every(retentionCheckMs, "retention", partitions::clean);
         every(COMPACTION_LAG_CHECK_MS, "compaction lag", partitions::checkCompactionLag);
         every(KNOWN_TIME_MS, "known time", this::writeKnownTime);
         every(STRAYS_MS, "removal of strays", partitions::removeStrays);
+    }
+
+    private void checkFiles() {
+        if (!failed.get()) {
+            partitions.repairs().checkFiles();
+        }
+        // Compaction marks the corruption that it finds, but reports it to no one.
+        if (scrubber.damagedPartitions() > 0) {
+            scrubber.wake();
+        }
     }
 
     private void every(long periodMs, String name, Runnable task) {
@@ -481,6 +495,7 @@ public final class DataDirectory implements AutoCloseable {
         checkpoints.stop();
         scrubber.close();
         threads.stopTimers();
+        partitions.repairs().close();
         var clean =
                 PartitionShutdown.await("partitions to finish opening", partitions.endResting());
         var open = partitions.locals();

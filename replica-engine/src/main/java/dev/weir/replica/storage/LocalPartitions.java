@@ -4,10 +4,12 @@ package dev.weir.replica.storage;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionId;
-import dev.weir.log.PartitionLog;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.Partition;
+import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.Assignment;
+import dev.weir.replica.recovery.AfterFailure;
+import dev.weir.replica.recovery.DamagedCopy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionServices;
 
@@ -18,10 +20,12 @@ import org.slf4j.LoggerFactory;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -70,6 +74,12 @@ final class LocalPartitions implements PartitionRegistry {
     /// image says that others have everything.
     private final ConcurrentHashMap<PartitionId, RecoveryMode> damaged = new ConcurrentHashMap<>();
 
+    /// Offline partitions to open once this node is not their leader. Guarded by `applying`.
+    private final Set<PartitionId> resigning = new HashSet<>();
+
+    private final Quarantine quarantine;
+    private final LogRepairs repairs;
+
     /// Held by who applies, and by who opens again: an image waits for that.
     private final ReentrantLock applying = new ReentrantLock();
 
@@ -90,7 +100,7 @@ final class LocalPartitions implements PartitionRegistry {
     /// Metadata offset of this incarnation's registration; no image below it counts.
     private volatile long registeredOffset = Long.MAX_VALUE;
 
-    private boolean isFollowing;
+    private volatile boolean isFollowing;
 
     /// Partitions that had files when the first image was applied. Owned by who applies.
     private Set<PartitionId> filesAtStart = Set.of();
@@ -114,6 +124,17 @@ final class LocalPartitions implements PartitionRegistry {
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
         this.onOpened = onOpened;
+        this.quarantine = new Quarantine(directory, services);
+        this.repairs = new LogRepairs(directory, this, quarantine, services);
+    }
+
+    LogRepairs repairs() {
+        return repairs;
+    }
+
+    @Override
+    public Optional<ReplicaSalvage> salvage(PartitionId id) {
+        return find(id).map(_ -> repairs.salvage(id));
     }
 
     void registered(long metadataOffset) {
@@ -123,6 +144,11 @@ final class LocalPartitions implements PartitionRegistry {
     @Override
     public Optional<Partition> find(PartitionId id) {
         return Optional.ofNullable(open.get(id));
+    }
+
+    @Override
+    public void markUnproven(UUID directoryId) {
+        directory.markUnproven();
     }
 
     @Override
@@ -210,10 +236,7 @@ final class LocalPartitions implements PartitionRegistry {
                 var last = assigned.put(next.id(), next);
                 if (last != null) {
                     changePartition(last, next);
-                    var mode = damaged.get(next.id());
-                    yield mode != null && isHeldByOthers(next.assignment())
-                            ? Optional.of(() -> openPartition(next, mode))
-                            : Optional.empty();
+                    yield reopening(next);
                 }
                 var removal = removals.remove(next.id());
                 if (removal == null && !unproven && mayRest(next)) {
@@ -233,6 +256,7 @@ final class LocalPartitions implements PartitionRegistry {
                 assigned.remove(id);
                 wanting.remove(id);
                 damaged.remove(id);
+                resigning.remove(id);
                 removals.values().removeIf(CompletableFuture::isDone);
                 removals.put(id, remove(id));
                 yield Optional.empty();
@@ -292,14 +316,7 @@ final class LocalPartitions implements PartitionRegistry {
     ///
     /// @return done when none is being opened any more
     List<CompletableFuture<Void>> endResting() {
-        return resting().stream()
-                .map(resting -> resting.end(closed(resting)).<Void>thenApply(_ -> null))
-                .toList();
-    }
-
-    private static Partition closed(RestingPartition resting) {
-        return new OfflinePartition(
-                resting.id(), resting.assigned().assignment(), "the partition is closed");
+        return resting().stream().map(resting -> resting.end().<Void>thenApply(_ -> null)).toList();
     }
 
     /// Whether some could not be opened.
@@ -318,7 +335,7 @@ final class LocalPartitions implements PartitionRegistry {
     private Partition openOrOffline(ReplicaChange.Assigned next, RecoveryMode mode) {
         Partition partition;
         try {
-            partition = openOrBeginAnew(next, mode);
+            partition = quarantine.open(next, mode, lastHighWatermark(next.id()));
             wanting.remove(next.id());
             damaged.remove(next.id());
         } catch (RuntimeException e) {
@@ -327,19 +344,22 @@ final class LocalPartitions implements PartitionRegistry {
                     .addKeyValue("partition", next.id())
                     .setCause(e)
                     .log("A partition cannot be opened; it is offline");
-            if (isPassing(e)) {
+            if (e instanceof LogException.ResourcesExhaustedException
+                    || e instanceof LogException.DiskFullException) {
                 wanting.put(next.id(), mode);
             } else {
                 wanting.remove(next.id());
             }
-            if (DamagedCopy.isDamage(e)) {
+            boolean isLost = DamagedCopy.isDamage(e);
+            if (isLost) {
                 damaged.put(next.id(), mode);
             }
             if (e instanceof LogException failure) {
                 services.onLogFailure().accept(failure);
             }
             isOneOffline = true;
-            partition = new OfflinePartition(next.id(), next.assignment(), e.getMessage() + "");
+            partition =
+                    new OfflinePartition(next.id(), next.assignment(), e.getMessage() + "", isLost);
         }
         return partition;
     }
@@ -356,11 +376,6 @@ final class LocalPartitions implements PartitionRegistry {
 
     private RecoveryMode afterFailure(ReplicaChange.Assigned next) {
         return AfterFailure.mode(next.assignment(), services.identity().nodeId());
-    }
-
-    private static boolean isPassing(RuntimeException failure) {
-        return failure instanceof LogException.ResourcesExhaustedException
-                || failure instanceof LogException.DiskFullException;
     }
 
     /// Opens what could not be opened for want of something that may be there by now. Waits for the
@@ -381,48 +396,65 @@ final class LocalPartitions implements PartitionRegistry {
         }
     }
 
-    /// A log that is damaged is not missed where others have everything: it is filled from them.
-    private LocalPartition openOrBeginAnew(ReplicaChange.Assigned next, RecoveryMode mode) {
+    /// Closes a partition and then, unless it was removed meanwhile, its log. It stays offline
+    /// until [#reopenAsFollower]. Waits for the disk.
+    <T> Optional<T> takeOffline(LocalPartition partition, String reason, Supplier<T> closeLog) {
+        partition.close().copy().orTimeout(CLOSE_MS, TimeUnit.MILLISECONDS).join();
+        var id = partition.id();
+        applying.lock();
         try {
-            return openLocal(next, mode);
-        } catch (LogException e) {
-            if (!DamagedCopy.isDamage(e) || !isHeldByOthers(next.assignment())) {
-                throw e;
+            var next = assigned.get(id);
+            if (next == null || !partition.equals(open.get(id))) {
+                return Optional.empty();
             }
-            var aside = directory.setAside(next.id(), services.clocks().wallMs().getAsLong());
-            LOG.atWarn()
-                    .addKeyValue("partition", next.id())
-                    .log(
-                            "The log is damaged and begins anew from other replicas: {}; what it"
-                                    + " had {}",
-                            e.getMessage(),
-                            aside.map(kept -> "is kept for a week in " + kept).orElse("is gone"));
-            return openLocal(next, mode);
+            highWatermarks.put(id, partition.highWatermark());
+            publish(id, new OfflinePartition(id, next.assignment(), reason));
+            return Optional.of(closeLog.get());
+        } finally {
+            applying.unlock();
         }
     }
 
-    private boolean isHeldByOthers(Assignment assignment) {
-        return DamagedCopy.isHeldByOthers(assignment, services.identity().nodeId());
+    /// Opens an offline partition as soon as this node is not its leader. A leader must not resume
+    /// in the same epoch, because it has forgotten the ISR changes that it proposed.
+    void reopenAsFollower(PartitionId id) {
+        applying.lock();
+        try {
+            var next = assigned.get(id);
+            if (next != null && open.get(id) instanceof OfflinePartition) {
+                resigning.add(id);
+                reopening(next).ifPresent(opening -> opening.get().now());
+            }
+        } finally {
+            applying.unlock();
+        }
     }
 
-    private LocalPartition openLocal(ReplicaChange.Assigned next, RecoveryMode mode) {
-        var nowMs = services.clocks().wallMs().getAsLong();
-        var log = PartitionLog.open(directory, next.id(), next.logConfig(), mode, nowMs);
-        for (var finding : log.recovery().findings()) {
-            LOG.atInfo()
-                    .addKeyValue("partition", next.id())
-                    .log("Recovery of {}: {} {}", finding.file(), finding.rule(), finding.detail());
+    private Optional<Supplier<Start>> reopening(ReplicaChange.Assigned next) {
+        var mode = damaged.get(next.id());
+        int nodeId = services.identity().nodeId();
+        return (next.assignment().leaderId() != nodeId && resigning.remove(next.id()))
+                        || (mode != null && DamagedCopy.isHeldByOthers(next.assignment(), nodeId))
+                ? Optional.of(
+                        () -> openPartition(next, mode == null ? RecoveryMode.KEEP_ALL : mode))
+                : Optional.empty();
+    }
+
+    /// Runs an action between two images, if the partition has had no leader since an epoch.
+    ReplicaChange.Assigned whileLeaderless(PartitionId id, int leaderEpoch, Runnable action) {
+        applying.lock();
+        try {
+            var next = assigned.get(id);
+            if (next == null
+                    || next.assignment().leaderId() != Assignment.NO_LEADER
+                    || next.assignment().leaderEpoch() != leaderEpoch) {
+                throw new IllegalStateException("the partition changed during the salvage");
+            }
+            action.run();
+            return next;
+        } finally {
+            applying.unlock();
         }
-        if (mode != RecoveryMode.KEEP_ALL) {
-            LOG.atWarn()
-                    .addKeyValue("partition", next.id())
-                    .log(
-                            "After the failure of its directory ({}): kept offsets {} to {}",
-                            mode,
-                            log.logStartOffset(),
-                            log.logEndOffset());
-        }
-        return new LocalPartition(log, highWatermarks.getOrDefault(next.id(), 0L), services);
     }
 
     private void changePartition(ReplicaChange.Assigned last, ReplicaChange.Assigned next) {
@@ -430,13 +462,12 @@ final class LocalPartitions implements PartitionRegistry {
             return;
         }
         switch (open.get(next.id())) {
-            case LocalPartition partition ->
-                    partition.applyImage(next.assignment(), next.config(), next.logConfig());
+            case LocalPartition partition -> {
+                partition.applyImage(next.assignment(), next.config(), next.logConfig());
+                quarantine.follow(partition, next.assignment());
+            }
             case RestingPartition resting -> resting.change(next);
-            case OfflinePartition offline ->
-                    open.put(
-                            next.id(),
-                            new OfflinePartition(next.id(), next.assignment(), offline.reason()));
+            case OfflinePartition offline -> open.put(next.id(), offline.with(next.assignment()));
             case null, default -> throw new IllegalStateException("not open: " + next.id());
         }
     }
@@ -447,7 +478,7 @@ final class LocalPartitions implements PartitionRegistry {
         changes.incrementAndGet();
         var closed =
                 last instanceof RestingPartition resting
-                        ? resting.end(closed(resting)).thenCompose(LocalPartitions::close)
+                        ? resting.end().thenCompose(LocalPartitions::close)
                         : close(last);
         return closed.orTimeout(CLOSE_MS, TimeUnit.MILLISECONDS)
                 .handleAsync(
@@ -514,7 +545,13 @@ final class LocalPartitions implements PartitionRegistry {
     /// Removes strays and damaged logs that are due. Waits for the disk.
     void removeStrays() {
         strays.removeDue();
-        directory.removeSetAside(services.clocks().wallMs().getAsLong());
+        if (isFollowing) {
+            quarantine.removeDue(this);
+        }
+    }
+
+    long lastHighWatermark(PartitionId id) {
+        return highWatermarks.getOrDefault(id, 0L);
     }
 
     /// High watermarks of all partitions that are open, and those last known of the others.

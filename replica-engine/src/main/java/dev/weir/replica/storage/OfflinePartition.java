@@ -25,13 +25,29 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/// A partition whose log could not be opened. It is there, so that who asks learns why. Unless that
-/// was for want of descriptors, memory or space, only a restart opens it again.
+/// A partition whose log could not be opened. It is there, so that who asks learns why. It is
+/// opened again when descriptors, memory or space were missing, and when a corrupt log can be
+/// refilled or has been salvaged. Otherwise that takes a restart.
 ///
 /// @param reason for people
-record OfflinePartition(PartitionId id, Assignment assignment, String reason) implements Partition {
+/// @param isLost whether files of the log are missing or corrupt
+record OfflinePartition(PartitionId id, Assignment assignment, String reason, boolean isLost)
+        implements Partition {
 
     private static final PendingFetch OVER = () -> false;
+
+    OfflinePartition(PartitionId id, Assignment assignment, String reason) {
+        this(id, assignment, reason, false);
+    }
+
+    OfflinePartition with(Assignment next) {
+        return new OfflinePartition(id, next, reason, isLost);
+    }
+
+    @Override
+    public Optional<PartitionStatus.Fault> fault() {
+        return Optional.of(isLost ? PartitionStatus.Fault.LOST : PartitionStatus.Fault.OFFLINE);
+    }
 
     @Override
     public void produce(ProduceCommand command, ProduceListener listener) {

@@ -3,10 +3,12 @@ package dev.weir.replica.storage;
 
 import dev.weir.log.PartitionId;
 import dev.weir.replica.Partition;
+import dev.weir.replica.ReplicaSalvage;
 
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /// The partitions that this node has a copy of.
 ///
@@ -27,4 +29,15 @@ public interface PartitionRegistry {
     /// @param metadataOffset of the image that the changes lead to
     /// @param changes in any order, at most one for each partition
     void apply(long metadataOffset, List<ReplicaChange> changes);
+
+    /// Returns the salvage steps of a partition, or empty if it is in no usable directory here.
+    default Optional<ReplicaSalvage> salvage(PartitionId id) {
+        return Optional.empty();
+    }
+
+    /// Records that a directory had an I/O error in an earlier run, which it could not record then.
+    /// Must be called before the first [#apply]. Durable on return; waits for the disk.
+    default void markUnproven(UUID directoryId) {
+        throw new UnsupportedOperationException("these partitions are in no data directory");
+    }
 }

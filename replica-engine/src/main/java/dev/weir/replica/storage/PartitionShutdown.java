@@ -43,7 +43,10 @@ final class PartitionShutdown {
                         partitions.stream().map(LocalPartition::close).toList());
         var closing =
                 partitions.stream()
-                        .map(partition -> CompletableFuture.runAsync(partition.log()::close, disk))
+                        .map(
+                                partition ->
+                                        CompletableFuture.runAsync(
+                                                () -> LogRepairs.closeLog(partition.log()), disk))
                         .toList();
         return await("logs to be flushed and closed", closing) && clean;
     }

@@ -158,13 +158,14 @@ final class RestingPartition implements Partition {
 
     /// Lets it rest for good.
     ///
-    /// @param otherwise takes the calls that still come
-    /// @return once it is not being opened: what it became, `otherwise` if it was not opened
-    CompletableFuture<Partition> end(Partition otherwise) {
+    /// @return once it is not being opened: what it became, an offline one if it was not opened
+    CompletableFuture<Partition> end() {
         synchronized (this) {
             if (state == State.RESTING) {
                 state = State.OPEN;
-                became.complete(otherwise);
+                became.complete(
+                        new OfflinePartition(
+                                id(), assigned.assignment(), "the partition is closed"));
             }
         }
         return became;

@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.log.PartitionId;
 import dev.weir.replica.Partition;
+import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.Assignment;
 import dev.weir.turns.NamedThreads;
 
@@ -63,6 +64,16 @@ final class SpreadPartitions implements PartitionRegistry {
             }
         }
         return Optional.ofNullable(unavailable.get(id));
+    }
+
+    @Override
+    public Optional<ReplicaSalvage> salvage(PartitionId id) {
+        return directories.values().stream().flatMap(one -> one.salvage(id).stream()).findFirst();
+    }
+
+    @Override
+    public void markUnproven(UUID directoryId) {
+        directory(directoryId).markUnproven(directoryId);
     }
 
     @Override

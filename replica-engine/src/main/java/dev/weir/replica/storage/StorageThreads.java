@@ -89,7 +89,7 @@ record StorageThreads(
                 afterStop);
     }
 
-    private static ExecutorService idling(String name, int threads) {
+    static ExecutorService idling(String name, int threads) {
         var pool = fixed(name, threads, DISCARD);
         pool.allowCoreThreadTimeOut(true);
         return pool;

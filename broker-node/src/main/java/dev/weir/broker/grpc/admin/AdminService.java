@@ -30,6 +30,8 @@ import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveBrokerResponse;
 import dev.weir.api.v1.RemoveVoterRequest;
 import dev.weir.api.v1.RemoveVoterResponse;
+import dev.weir.api.v1.SalvagePartitionRequest;
+import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.broker.admin.AdminRoom;
@@ -79,13 +81,16 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final TopicViews topics;
     private final AdminRoom room;
     private final DeletionAdminService deletions;
+    private final ReplicaSalvageGrpcHandler replicas;
     private final UnaryCalls calls;
 
     public AdminService(
             MetadataContext context,
             TopicViews topics,
             AdminRoom room,
-            DeletionAdminService deletions) {
+            DeletionAdminService deletions,
+            ReplicaSalvageGrpcHandler replicas) {
+        this.replicas = replicas;
         this.deletions = deletions;
         this.context = context;
         this.topics = topics;
@@ -242,6 +247,25 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             }
         }
         return deleted.build();
+    }
+
+    @Override
+    public void salvagePartition(
+            SalvagePartitionRequest request, StreamObserver<SalvagePartitionResponse> answer) {
+        var partition = request.getPartition();
+        calls.answer(
+                answer,
+                caller ->
+                        room.salvage()
+                                .salvage(
+                                        new PartitionKey(
+                                                TopicRefs.key(partition.getTopic()),
+                                                partition.getPartition()),
+                                        request.getExecute(),
+                                        request.getIgnoreUnavailable(),
+                                        caller,
+                                        replicas::replica)
+                                .thenApply(SalvageMessages::response));
     }
 
     @Override

@@ -20,6 +20,22 @@ public final class LeaderlessFindings {
                         + " --partition "
                         + facts.partition()
                         + " --unclean";
+        if (!complete.isEmpty() && complete.stream().allMatch(node -> isRunning(facts, node))) {
+            return Finding.of(
+                            FindingCode.NO_LEADER_ONE_NEEDED,
+                            sorted(complete),
+                            "there is no leader, so nothing is written or read: every replica that"
+                                    + " had all acknowledged records ("
+                                    + Words.nodes(sorted(complete))
+                                    + ") is running, but its log is not open")
+                    .advising(
+                            "the node's log names the cause; if files are missing or corrupt, 'weir"
+                                    + " topic salvage "
+                                    + facts.topic().name()
+                                    + " --partition "
+                                    + facts.partition()
+                                    + "' shows what is intact and can serve it");
+        }
         if (!complete.isEmpty()) {
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
@@ -56,6 +72,18 @@ public final class LeaderlessFindings {
                                 + " everything that was acknowledged")
                 .advising("this lets any live replica lead, and loses what it does not have")
                 .commanding(unclean);
+    }
+
+    private static boolean isRunning(PartitionFacts facts, int node) {
+        return facts.image()
+                .brokers()
+                .broker(node)
+                .filter(broker -> !broker.isFenced() && !broker.isShuttingDown())
+                .filter(
+                        broker ->
+                                !broker.failedDirectories()
+                                        .contains(facts.state().directoryOf(node)))
+                .isPresent();
     }
 
     /// Not a command of its own: nobody should run it because it stands there.

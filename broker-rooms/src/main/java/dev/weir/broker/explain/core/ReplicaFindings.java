@@ -93,9 +93,14 @@ final class ReplicaFindings {
                     .advising(
                             "ask again; if it stays so, the log of node "
                                     + node
-                                    + " says why. A copy that is damaged begins anew as soon as"
-                                    + " another one leads: bring one back that was in sync, or put"
-                                    + " this one's files back from a backup");
+                                    + " says why. A log with missing or corrupt files is refilled"
+                                    + " as soon as another replica leads. If all replicas have lost"
+                                    + " files, this shows what can be recovered")
+                    .commanding(
+                            "weir topic salvage "
+                                    + facts.topic().name()
+                                    + " --partition "
+                                    + facts.partition());
         }
         return state.recovering().contains(node)
                 ? about(

@@ -52,6 +52,7 @@ public final class BrokerLifecycle {
     private final FaultReports faults;
     private final AnnouncedStop stop;
     private final TreeSet<UUID> failedDirectories = new TreeSet<>();
+    private final TreeSet<UUID> unproven = new TreeSet<>();
     private final TreeSet<UUID> reportingDirectories = new TreeSet<>();
 
     private Phase phase = Phase.NEW;
@@ -74,6 +75,7 @@ public final class BrokerLifecycle {
     public BrokerLifecycle(LifecycleSettings settings, ControllerCommand.RegisterBroker template) {
         this.settings = settings;
         this.template = template;
+        unproven.addAll(template.unprovenDirectories());
         this.calls = new Calls(settings.callMs());
         this.requests =
                 new PartitionRequests(
@@ -208,12 +210,32 @@ public final class BrokerLifecycle {
         }
         if (outcome
                 instanceof
-                CommandOutcome.Committed(CommandResult.CurrentRegistration(var number), _)) {
+                CommandOutcome.Committed(
+                        CommandResult.CurrentRegistration(var number, var failed),
+                        _)) {
             phase = Phase.REGISTERING;
+            markUnproven(failed, effects);
             effects.add(
-                    calls.ask(template.replacing(number), new Calls.Purpose.Registration(), nowMs));
+                    calls.ask(
+                            template.replacing(number, List.copyOf(unproven)),
+                            new Calls.Purpose.Registration(),
+                            nowMs));
         } else {
             askLater(explain(outcome), nowMs);
+        }
+    }
+
+    /// A file system that went read-only could not record its failure. Until the machine restarts,
+    /// its page cache may hold pages that never reached the disk.
+    private void markUnproven(List<UUID> failed, List<LifecycleEffect> effects) {
+        for (var directory : failed) {
+            if (template.isSameBoot()
+                    && template.directories().contains(directory)
+                    && !template.offlineDirectories().contains(directory)
+                    && !template.olderDirectories().contains(directory)
+                    && unproven.add(directory)) {
+                effects.add(new LifecycleEffect.MarkUnproven(directory));
+            }
         }
     }
 

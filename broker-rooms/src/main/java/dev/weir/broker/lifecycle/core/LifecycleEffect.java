@@ -6,9 +6,14 @@ import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.IsrOutcome;
 
 import java.util.SortedSet;
+import java.util.UUID;
 
 /// What a broker's life wants done.
 public sealed interface LifecycleEffect {
+
+    /// Durably records that a directory had an I/O error in an earlier run, so that its logs are
+    /// recovered accordingly. If this fails, the following effects must not be carried out.
+    record MarkUnproven(UUID directoryId) implements LifecycleEffect {}
 
     /// Ask the active controller, wherever it is; [LifecycleEvent.Answered] is due.
     ///

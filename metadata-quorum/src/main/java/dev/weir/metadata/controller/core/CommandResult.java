@@ -33,7 +33,20 @@ public sealed interface CommandResult {
     /// The current registration of a node.
     ///
     /// @param registrationNumber its number; 0 if the node has none
-    record CurrentRegistration(long registrationNumber) implements CommandResult {}
+    /// @param failedDirectories the node's directories that had an I/O error and are not restored
+    record CurrentRegistration(long registrationNumber, List<UUID> failedDirectories)
+            implements CommandResult {
+
+        /// Copies the list.
+        public CurrentRegistration {
+            failedDirectories = List.copyOf(failedDirectories);
+        }
+
+        /// The registration of a node without failed directories.
+        public CurrentRegistration(long registrationNumber) {
+            this(registrationNumber, List.of());
+        }
+    }
 
     /// A broker is registered.
     ///

@@ -211,6 +211,11 @@ public sealed interface ControllerCommand {
 
         /// The same, in place of this registration.
         public RegisterBroker replacing(long registrationNumber) {
+            return replacing(registrationNumber, unprovenDirectories);
+        }
+
+        /// The same, in place of this registration and with these unproven directories.
+        public RegisterBroker replacing(long registrationNumber, List<UUID> unproven) {
             return new RegisterBroker(
                     nodeId,
                     incarnation,
@@ -222,7 +227,7 @@ public sealed interface ControllerCommand {
                     weirVersionMin,
                     weirVersionMax,
                     isSameBoot,
-                    unprovenDirectories,
+                    unproven,
                     directoryUsers,
                     olderDirectories,
                     offlineDirectories);
@@ -323,8 +328,16 @@ public sealed interface ControllerCommand {
     ///
     /// @param partitions which ones
     /// @param kind what may lead
-    record ElectLeaders(SortedSet<TopicPartition> partitions, ElectionKind kind)
-            implements ControllerCommand {}
+    /// @param salvagedNode for an unclean election after a salvage: the replica that is to lead
+    record ElectLeaders(
+            SortedSet<TopicPartition> partitions, ElectionKind kind, OptionalInt salvagedNode)
+            implements ControllerCommand {
+
+        /// An election in which the controller chooses the leader.
+        public ElectLeaders(SortedSet<TopicPartition> partitions, ElectionKind kind) {
+            this(partitions, kind, OptionalInt.empty());
+        }
+    }
 
     /// Has records deleted; answered by [CommandResult.Deleted]. Whoever asks asks again for what
     /// that does not name.

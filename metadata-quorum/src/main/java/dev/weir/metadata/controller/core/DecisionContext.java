@@ -58,7 +58,20 @@ record DecisionContext(
     boolean isGone(TopicPartition id, PartitionState partition, int nodeId) {
         return image.brokers().broker(nodeId).map(BrokerState::isFenced).orElse(true)
                 || fault(id, nodeId).filter(ReplicaFault.OFFLINE::equals).isPresent()
+                || hasLostLog(id, nodeId)
                 || hasFailedDirectory(partition, nodeId);
+    }
+
+    /// Whether files of the replica's log are missing or corrupt.
+    boolean hasLostLog(TopicPartition id, int nodeId) {
+        return fault(id, nodeId).filter(ReplicaFault.LOST::equals).isPresent();
+    }
+
+    /// Whether a running node holds files of the partition that only a salvage can use.
+    boolean needsSalvage(TopicPartition id, int nodeId) {
+        return streams.contains(nodeId)
+                && (hasLostLog(id, nodeId)
+                        || fault(id, nodeId).filter(ReplicaFault.REFILLING::equals).isPresent());
     }
 
     private Optional<ReplicaFault> fault(TopicPartition id, int nodeId) {

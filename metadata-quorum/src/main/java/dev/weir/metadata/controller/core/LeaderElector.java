@@ -55,7 +55,7 @@ final class LeaderElector {
         if (!liveElr.isEmpty()) {
             var min = context.minInsyncReplicas(id.topicId(), partition);
             return Membership.ledByEligible(
-                    withoutFailed(partition, context), fittest(id, liveElr, context), min);
+                    withoutFailed(id, partition, context), fittest(id, liveElr, context), min);
         }
         if (partition.isr().isEmpty() && partition.elr().isEmpty()) {
             var longest = longest(id, partition, context);
@@ -68,12 +68,14 @@ final class LeaderElector {
                 : partition;
     }
 
-    /// Takes those whose directory failed from ISR and ELR, because what they will hold when it is
-    /// restored is not certain. Only where another member leads: it may be the last hope.
-    private static PartitionState withoutFailed(PartitionState partition, DecisionContext context) {
+    /// Takes those whose directory failed or whose log is lost from ISR and ELR, because what they
+    /// will hold when it is restored is not certain. Only where another member leads: it may be the
+    /// last hope.
+    private static PartitionState withoutFailed(
+            TopicPartition id, PartitionState partition, DecisionContext context) {
         var next = partition;
         for (var node : partition.replicas()) {
-            if (context.hasFailedDirectory(partition, node)) {
+            if (context.hasFailedDirectory(partition, node) || context.hasLostLog(id, node)) {
                 next = Membership.without(next, node);
             }
         }
@@ -94,7 +96,7 @@ final class LeaderElector {
             PartitionState partition,
             DecisionContext context,
             int minInsyncReplicas) {
-        var next = withoutFailed(partition, context);
+        var next = withoutFailed(id, partition, context);
         var present =
                 next.isr().stream().filter(node -> !context.isGone(id, partition, node)).toList();
         var writable = withoutFull(id, present, partition, context);

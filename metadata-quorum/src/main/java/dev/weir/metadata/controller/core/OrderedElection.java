@@ -31,7 +31,17 @@ final class OrderedElection {
             if (state.isEmpty()) {
                 return Decision.refuse(Code.UNKNOWN_PARTITION, "there is no partition " + id);
             }
-            var next = elect(command.kind(), id, state.get(), context);
+            if (command.kind() == ElectionKind.UNCLEAN
+                    && command.salvagedNode().isEmpty()
+                    && state.get().leader().isEmpty()
+                    && state.get().replicas().stream()
+                            .anyMatch(node -> context.needsSalvage(id, node))) {
+                return salvageRequired(id, context);
+            }
+            var next =
+                    command.salvagedNode().isPresent()
+                            ? salvaged(state.get(), command.salvagedNode().getAsInt())
+                            : elect(command.kind(), id, state.get(), context);
             if (next.isPresent() && records.size() < Upkeep.RECORDS_MAX) {
                 var change = Membership.asOneChangeOf(state.get(), next.get());
                 records.add(PartitionChanged.to(id.topicId(), id.partition(), change));
@@ -39,6 +49,23 @@ final class OrderedElection {
             }
         }
         return Decision.accept(records, new CommandResult.Elected(changed));
+    }
+
+    /// The election could choose an emptied replica, and all others would then follow it.
+    private static Decision salvageRequired(TopicPartition id, DecisionContext context) {
+        var topic = context.image().topics().topic(id.topicId()).orElseThrow().name();
+        return Decision.refuse(
+                Code.SALVAGE_REQUIRED,
+                ("replicas of %s-%d have lost files, and an unclean election would discard the"
+                     + " records that are still intact: run 'weir topic salvage %s --partition %d'")
+                        .formatted(topic, id.partition(), topic, id.partition()));
+    }
+
+    /// The node may still be reported as lost. It then leads as soon as that report is withdrawn.
+    private static Optional<PartitionState> salvaged(PartitionState state, int node) {
+        return state.leader().isEmpty() && state.replicas().contains(node)
+                ? Optional.of(Membership.ledByLongest(state, node))
+                : Optional.empty();
     }
 
     private static Optional<PartitionState> elect(

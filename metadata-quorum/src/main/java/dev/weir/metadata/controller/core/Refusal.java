@@ -50,6 +50,8 @@ public record Refusal(Code code, String message) {
         DUPLICATE_ADDRESS,
         /// The broker still has a session or replicas.
         BROKER_IN_USE,
+        /// An unclean election would discard records that a salvage can keep.
+        SALVAGE_REQUIRED,
         /// No such voter in the quorum.
         UNKNOWN_VOTER,
         /// The node votes with another directory, which has to be removed first.

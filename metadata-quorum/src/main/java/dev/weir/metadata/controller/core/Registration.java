@@ -48,7 +48,12 @@ final class Registration {
 
     /// Decides [ControllerCommand.AskRegistration].
     static Decision current(int nodeId, DecisionContext context) {
-        return Decision.accept(new CommandResult.CurrentRegistration(number(nodeId, context)));
+        var failed =
+                context.image().brokers().broker(nodeId).stream()
+                        .flatMap(broker -> broker.failedDirectories().stream())
+                        .toList();
+        return Decision.accept(
+                new CommandResult.CurrentRegistration(number(nodeId, context), failed));
     }
 
     /// Whether [#decide] responds to the command without registering a new process.

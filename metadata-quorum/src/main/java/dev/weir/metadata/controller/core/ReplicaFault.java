@@ -15,5 +15,13 @@ public enum ReplicaFault {
     /// It has records that wait for a flush on a node whose work is late. This counts only if the
     /// node is slow compared with the others. The replica then leaves the ISR, unless the ISR would
     /// fall below `min.insync.replicas`.
-    SLOW
+    SLOW,
+
+    /// Files of its log are missing or corrupt. It counts as gone, and leaves the ELR as well while
+    /// another member can lead, so that it can be refilled.
+    LOST,
+
+    /// Its log was quarantined and is being refilled. The quarantined files may hold records that
+    /// the new log lacks.
+    REFILLING
 }

@@ -40,6 +40,7 @@ import dev.weir.metadata.v1.ReportLackingLeader;
 import dev.weir.metadata.v1.ReportLogEnds;
 
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -102,11 +103,12 @@ public final class CommandCodec {
             case ControllerCommand.ReportLogEnds c -> message.setReportLogEnds(ends(c));
             case ControllerCommand.ReportFaultyReplicas c ->
                     message.setReportFaultyReplicas(faults(c));
-            case ControllerCommand.ElectLeaders(var partitions, var kind) ->
+            case ControllerCommand.ElectLeaders(var partitions, var kind, var salvagedNode) ->
                     message.setElectLeaders(
                             ElectLeaders.newBuilder()
                                     .addAllPartitions(proto(partitions))
-                                    .setKind(kind.name()));
+                                    .setKind(kind.name())
+                                    .setSalvagedNodeId(salvagedNode.orElse(0)));
             case ControllerCommand.ReportFileConfigs c ->
                     message.setReportFileConfigs(TopicCommands.fileConfigs(c));
             case ControllerCommand.DeleteRecords c -> message.setDeleteRecords(deletion(c));
@@ -153,7 +155,11 @@ public final class CommandCodec {
             case ELECT_LEADERS ->
                     new ControllerCommand.ElectLeaders(
                             partitions(message.getElectLeaders().getPartitionsList()),
-                            known(ElectionKind.class, message.getElectLeaders().getKind()));
+                            known(ElectionKind.class, message.getElectLeaders().getKind()),
+                            message.getElectLeaders().getSalvagedNodeId() == 0
+                                    ? OptionalInt.empty()
+                                    : OptionalInt.of(
+                                            node(message.getElectLeaders().getSalvagedNodeId())));
             case REPORT_FILE_CONFIGS -> TopicCommands.fileConfigs(message.getReportFileConfigs());
             case DELETE_RECORDS -> deletion(message.getDeleteRecords());
             case REPORT_FAILED_DIRECTORY ->

@@ -120,8 +120,10 @@ public final class OutcomeCodec {
             case CommandResult.TopicGone(var topicId, var name) ->
                     message.setTopicGone(
                             TopicGone.newBuilder().setTopicId(bytes(topicId)).setName(name));
-            case CommandResult.CurrentRegistration(var number) ->
-                    message.setCurrentRegistration(number);
+            case CommandResult.CurrentRegistration(var number, var failed) ->
+                    message.setCurrentRegistration(number)
+                            .addAllFailedDirectoryIds(
+                                    failed.stream().map(id -> bytes(id)).toList());
             case CommandResult.Registered(var number) -> message.setRegistered(number);
             case CommandResult.ShutdownProgress(var left) -> message.setShutdownProgress(left);
             case CommandResult.ProducerIds(var first, var count) ->
@@ -150,7 +152,11 @@ public final class OutcomeCodec {
                             id(message.getTopicGone().getTopicId()),
                             message.getTopicGone().getName());
             case CURRENT_REGISTRATION ->
-                    new CommandResult.CurrentRegistration(message.getCurrentRegistration());
+                    new CommandResult.CurrentRegistration(
+                            message.getCurrentRegistration(),
+                            message.getFailedDirectoryIdsList().stream()
+                                    .map(ProtoValues::id)
+                                    .toList());
             case REGISTERED -> new CommandResult.Registered(message.getRegistered());
             case SHUTDOWN_PROGRESS ->
                     new CommandResult.ShutdownProgress(message.getShutdownProgress());

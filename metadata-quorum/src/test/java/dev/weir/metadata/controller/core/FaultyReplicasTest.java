@@ -129,6 +129,33 @@ class FaultyReplicasTest {
         assertThat(repaired(DAMAGED, state, 1, 2, 3)).isEqualTo(state);
     }
 
+    @Test
+    void lostReplicaLeavesTheElrOnlyWhileAnotherMemberCanLead() {
+        var state = partition(3, List.of(3), List.of(1, 2));
+
+        assertThat(repaired(ReplicaFault.LOST, state, 1, 2).elr()).isEmpty();
+        assertThat(repaired(ReplicaFault.LOST, state, 1, 2, 3).elr()).containsExactly(1, 2);
+        assertThat(repaired(ReplicaFault.LOST, state, 1, 2, 3).leader()).isEmpty();
+    }
+
+    @Test
+    void uncleanElectionIsRefusedWhileReplicaHoldsSalvageableFiles() {
+        var state = Membership.withLeader(partition(3, List.of(3), List.of()), OptionalInt.empty());
+        var partitions = new TreeSet<>(List.of(P0));
+        var unclean = ControllerCommand.ElectionKind.UNCLEAN;
+        for (var fault : List.of(ReplicaFault.LOST, ReplicaFault.REFILLING)) {
+            var context = faulty(fault, state, 1);
+            var plain = new ControllerCommand.ElectLeaders(partitions, unclean);
+            var salvaged =
+                    new ControllerCommand.ElectLeaders(partitions, unclean, OptionalInt.of(2));
+
+            assertThat(refused(OrderedElection.decide(plain, context)))
+                    .isEqualTo(Code.SALVAGE_REQUIRED);
+            assertThat(OrderedElection.decide(salvaged, context))
+                    .isInstanceOf(Decision.Accept.class);
+        }
+    }
+
     private static AlterPartition joining(int node) {
         return new AlterPartition(
                 P0,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.replica.storage;
+package dev.weir.replica.recovery;
 
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.core.Assignment;

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.internal.v1.ReadIntactRequest;
+import dev.weir.api.internal.v1.ReadIntactResponse;
+import dev.weir.api.internal.v1.RebuildReplicaRequest;
+import dev.weir.api.internal.v1.RebuildReplicaResponse;
+import dev.weir.api.internal.v1.ReplicaSalvageServiceGrpc;
+import dev.weir.api.internal.v1.SalvagedPartition;
+import dev.weir.api.internal.v1.ScanReplicaResponse;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.grpc.UnaryCalls;
+import dev.weir.broker.net.ForwardHeaders;
+import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Caller;
+import dev.weir.log.PartitionId;
+import dev.weir.log.salvage.OffsetRange;
+import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.replica.ReplicaSalvage;
+import dev.weir.turns.StreamTimers;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.IntFunction;
+
+/// Implements `weir.internal.v1.ReplicaSalvageService`, and calls it on other nodes. Thread-safe.
+public final class ReplicaSalvageGrpcHandler
+        extends ReplicaSalvageServiceGrpc.ReplicaSalvageServiceImplBase {
+
+    /// Bounds a scan or a rebuild whose caller has set no deadline.
+    private static final long STEP_MAX_MS = TimeUnit.HOURS.toMillis(24);
+
+    private static final long READ_MAX_MS = 60_000;
+
+    private final MetadataContext context;
+    private final int nodeId;
+    private final PeerChannels peers;
+    private final UnaryCalls calls;
+
+    public ReplicaSalvageGrpcHandler(MetadataContext context, int nodeId, PeerChannels peers) {
+        this.context = context;
+        this.nodeId = nodeId;
+        this.peers = peers;
+        this.calls = new UnaryCalls("admin", context.pool(), context.meters());
+    }
+
+    @Override
+    public void scanReplica(SalvagedPartition request, StreamObserver<ScanReplicaResponse> answer) {
+        run(request, answer, (replica, _) -> replica.scan().thenApply(SalvageMessages::scan));
+    }
+
+    @Override
+    public void readIntact(ReadIntactRequest request, StreamObserver<ReadIntactResponse> answer) {
+        run(
+                request.getPartition(),
+                answer,
+                (replica, _) ->
+                        replica.read(
+                                        request.getDirectory(),
+                                        SalvageMessages.range(request.getRange()))
+                                .thenApply(ByteString::copyFrom)
+                                .thenApply(
+                                        batches ->
+                                                ReadIntactResponse.newBuilder()
+                                                        .setRecordBatches(batches)
+                                                        .build()));
+    }
+
+    @Override
+    public void rebuildReplica(
+            RebuildReplicaRequest request, StreamObserver<RebuildReplicaResponse> answer) {
+        var id = SalvageMessages.partition(request.getPartition());
+        run(
+                request.getPartition(),
+                answer,
+                (replica, caller) ->
+                        replica.rebuild(
+                                        request.getLeaderEpoch(),
+                                        SalvageMessages.plan(request),
+                                        node -> replica(node, id, caller))
+                                .thenApply(_ -> RebuildReplicaResponse.getDefaultInstance()));
+    }
+
+    private <T> void run(
+            SalvagedPartition partition,
+            StreamObserver<T> answer,
+            BiFunction<ReplicaSalvage, Caller, CompletableFuture<T>> step) {
+        calls.answer(
+                answer,
+                caller -> {
+                    context.access().requireCluster(caller, Operation.ALTER);
+                    var replica =
+                            context.partitions()
+                                    .salvage(SalvageMessages.partition(partition))
+                                    .orElseThrow(
+                                            () -> failure("the replica is in no usable directory"));
+                    return step.apply(replica, caller)
+                            .exceptionally(
+                                    cause -> {
+                                        throw failure(
+                                                String.valueOf(
+                                                        UnaryCalls.cause(cause).getMessage()));
+                                    });
+                });
+    }
+
+    private static ApiException failure(String cause) {
+        return new ApiException(ApiError.of(ErrorReason.SALVAGE_FAILED, cause));
+    }
+
+    /// Returns the replica of a partition on this or another node.
+    ReplicaSalvage replica(int node, PartitionId id, Caller caller) {
+        var local =
+                node == nodeId
+                        ? context.partitions().salvage(id)
+                        : Optional.<ReplicaSalvage>empty();
+        return local.orElseGet(() -> new RemoteReplica(peers.to(node), id, caller));
+    }
+
+    private record RemoteReplica(Optional<Channel> channel, PartitionId id, Caller caller)
+            implements ReplicaSalvage {
+
+        @Override
+        public CompletableFuture<Scan> scan() {
+            return call(
+                            ReplicaSalvageServiceGrpc.getScanReplicaMethod(),
+                            SalvageMessages.partition(id),
+                            STEP_MAX_MS)
+                    .thenApply(SalvageMessages::scan);
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> read(String directory, OffsetRange range) {
+            var request =
+                    ReadIntactRequest.newBuilder()
+                            .setPartition(SalvageMessages.partition(id))
+                            .setDirectory(directory)
+                            .setRange(SalvageMessages.range(range))
+                            .build();
+            return call(ReplicaSalvageServiceGrpc.getReadIntactMethod(), request, READ_MAX_MS)
+                    .thenApply(response -> response.getRecordBatches().asReadOnlyByteBuffer());
+        }
+
+        /// The remote node reaches the other replicas by itself.
+        @Override
+        public CompletableFuture<Void> rebuild(
+                int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
+            var request = SalvageMessages.rebuild(id, leaderEpoch, plan);
+            return call(ReplicaSalvageServiceGrpc.getRebuildReplicaMethod(), request, STEP_MAX_MS)
+                    .thenAccept(_ -> {});
+        }
+
+        private <Q, R> CompletableFuture<R> call(
+                MethodDescriptor<Q, R> method, Q request, long maxMs) {
+            if (channel.isEmpty()) {
+                return CompletableFuture.failedFuture(failure("the node is not reachable"));
+            }
+            var marked =
+                    ClientInterceptors.intercept(
+                            channel.get(), ForwardHeaders.marking(caller.principal()));
+            long timeoutMs = caller.timeLeftMs(StreamTimers.nowMs(), maxMs);
+            var options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
+            var response = new Response<R>(new CompletableFuture<>());
+            Context.ROOT.run(
+                    () ->
+                            ClientCalls.asyncUnaryCall(
+                                    marked.newCall(method, options), request, response));
+            return response.future();
+        }
+    }
+
+    private record Response<R>(CompletableFuture<R> future) implements StreamObserver<R> {
+
+        @Override
+        public void onNext(R response) {
+            future.complete(response);
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            future.completeExceptionally(cause);
+        }
+
+        @Override
+        public void onCompleted() {
+            // The response has completed the future.
+        }
+    }
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.internal.v1.RebuildReplicaRequest;
+import dev.weir.api.internal.v1.SalvagePiece;
+import dev.weir.api.internal.v1.SalvagedPartition;
+import dev.weir.api.internal.v1.ScanReplicaResponse;
+import dev.weir.api.internal.v1.ScannedLog;
+import dev.weir.api.v1.SalvagePartitionResponse;
+import dev.weir.broker.admin.SalvageService;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.log.PartitionId;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.salvage.LogSummary;
+import dev.weir.log.salvage.OffsetRange;
+import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.replica.ReplicaSalvage;
+
+/// Converts between the messages of a salvage and the values of the log engine.
+final class SalvageMessages {
+
+    private SalvageMessages() {}
+
+    static SalvagedPartition partition(PartitionId id) {
+        return SalvagedPartition.newBuilder()
+                .setTopicId(TopicRefs.bytes(id.topicId()))
+                .setPartition(id.partition())
+                .build();
+    }
+
+    static PartitionId partition(SalvagedPartition message) {
+        return new PartitionId(TopicRefs.id(message.getTopicId()), message.getPartition());
+    }
+
+    static dev.weir.api.v1.OffsetRange range(OffsetRange range) {
+        return dev.weir.api.v1.OffsetRange.newBuilder()
+                .setStartOffset(range.from())
+                .setEndOffset(range.to())
+                .build();
+    }
+
+    static OffsetRange range(dev.weir.api.v1.OffsetRange message) {
+        return new OffsetRange(message.getStartOffset(), message.getEndOffset());
+    }
+
+    static ScanReplicaResponse scan(ReplicaSalvage.Scan scan) {
+        var response = ScanReplicaResponse.newBuilder().setHasLostData(scan.hasLostData());
+        for (var log : scan.logs()) {
+            response.addLogs(
+                    ScannedLog.newBuilder()
+                            .setDirectory(log.directory())
+                            .setStartOffset(log.startOffset())
+                            .setKnownEndOffset(log.knownEndOffset())
+                            .setEpochHistory(ByteString.copyFrom(log.epochs().encode()))
+                            .addAllIntact(
+                                    log.intact().stream().map(SalvageMessages::range).toList()));
+        }
+        return response.build();
+    }
+
+    static ReplicaSalvage.Scan scan(ScanReplicaResponse response) {
+        return new ReplicaSalvage.Scan(
+                response.getHasLostData(),
+                response.getLogsList().stream().map(SalvageMessages::log).toList());
+    }
+
+    private static LogSummary log(ScannedLog log) {
+        return new LogSummary(
+                log.getDirectory(),
+                log.getStartOffset(),
+                log.getKnownEndOffset(),
+                LeaderEpochHistory.decode(log.getEpochHistory().asReadOnlyByteBuffer()),
+                log.getIntactList().stream().map(SalvageMessages::range).toList());
+    }
+
+    static RebuildReplicaRequest rebuild(PartitionId id, int leaderEpoch, SalvagePlan plan) {
+        var request =
+                RebuildReplicaRequest.newBuilder()
+                        .setPartition(partition(id))
+                        .setLeaderEpoch(leaderEpoch)
+                        .setNodeId(plan.nodeId())
+                        .setStartOffset(plan.startOffset())
+                        .setEndOffset(plan.endOffset())
+                        .setEpochHistory(ByteString.copyFrom(plan.epochs().encode()));
+        for (var piece : plan.pieces()) {
+            request.addPieces(
+                    SalvagePiece.newBuilder()
+                            .setRange(range(piece.range()))
+                            .setNodeId(piece.nodeId())
+                            .setDirectory(piece.directory()));
+        }
+        return request.build();
+    }
+
+    static SalvagePlan plan(RebuildReplicaRequest request) {
+        return new SalvagePlan(
+                request.getNodeId(),
+                request.getStartOffset(),
+                request.getEndOffset(),
+                LeaderEpochHistory.decode(request.getEpochHistory().asReadOnlyByteBuffer()),
+                request.getPiecesList().stream()
+                        .map(
+                                it ->
+                                        new SalvagePlan.Piece(
+                                                range(it.getRange()),
+                                                it.getNodeId(),
+                                                it.getDirectory()))
+                        .toList());
+    }
+
+    static SalvagePartitionResponse response(SalvageService.Result result) {
+        var plan = result.plan();
+        return SalvagePartitionResponse.newBuilder()
+                .setNodeId(plan.nodeId())
+                .setLogStartOffset(plan.startOffset())
+                .setNextOffset(plan.endOffset())
+                .addAllLost(plan.lost().stream().map(SalvageMessages::range).toList())
+                .setSkippedOffsets(plan.skippedOffsets())
+                .addAllUnavailableNodes(result.unavailableNodes())
+                .build();
+    }
+}

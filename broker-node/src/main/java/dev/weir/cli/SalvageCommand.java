@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.client.ClientException;
+import dev.weir.client.SalvageResult;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.TreeMap;
+
+/// `weir topic salvage`.
+@Command(
+        name = "salvage",
+        description = {
+            "Brings back partitions that have no leader because all replicas have lost files.",
+            "Keeps every record that any replica still has, and shows the offsets that are lost."
+                    + " Consumers skip them, and they are never reused.",
+            "Reads each partition completely. Without --execute it only shows the plan."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir topic salvage orders",
+            "  weir topic salvage orders --partition 0 --execute"
+        })
+final class SalvageCommand extends ClientCommand {
+
+    private static final Duration TIMEOUT = Duration.ofHours(24);
+
+    @Parameters(paramLabel = "TOPIC")
+    private String topic = "";
+
+    @Option(
+            names = "--partition",
+            paramLabel = "P",
+            description = "Default: all that have no leader.")
+    private @Nullable Integer partition;
+
+    @Option(names = "--execute", description = "Salvage the partitions. This cannot be undone.")
+    private boolean execute;
+
+    @Option(
+            names = "--ignore-unavailable",
+            description =
+                    "Execute although a replica is unavailable, and give up the records that only"
+                            + " it has.")
+    private boolean ignoreUnavailable;
+
+    @Override
+    String topicName() {
+        return topic;
+    }
+
+    @Override
+    String cureOfNoTopic(String name) {
+        return TopicCommand.LIST;
+    }
+
+    @Override
+    void run(WeirClient client) {
+        var partitions =
+                partition != null
+                        ? TopicArguments.partitions(client, topic, partition)
+                        : client.admin().describeTopic(topic).partitions().stream()
+                                .filter(each -> each.leader().isEmpty())
+                                .map(each -> new TopicPartition(topic, each.partition()))
+                                .toList();
+        var results = new TreeMap<Integer, SalvageResult>();
+        var failures = new ArrayList<String>();
+        for (var each : partitions) {
+            try {
+                results.put(
+                        each.partition(), client.admin().salvagePartition(each, mode(), TIMEOUT));
+            } catch (ClientException.Refused e) {
+                failures.add(e.getMessage() + " (" + e.reason() + ")");
+            }
+        }
+        if (wantsJson()) {
+            var each = results.entrySet().stream().map(it -> json(it.getKey(), it.getValue()));
+            out().println(
+                            Json.object()
+                                    .put("topic", topic)
+                                    .put("executed", execute)
+                                    .put("partitions", each.toList()));
+        } else if (partitions.isEmpty()) {
+            out().println("every partition of " + topic + " has a leader: nothing to salvage");
+        } else {
+            results.forEach(this::print);
+        }
+        if (!execute && !results.isEmpty()) {
+            out().flush();
+            err().println("preview: nothing was changed; add --execute to salvage");
+        }
+        if (!failures.isEmpty()) {
+            throw new CommandFailure(String.join("; ", failures));
+        }
+    }
+
+    private SalvageResult.Mode mode() {
+        if (!execute) {
+            return SalvageResult.Mode.PREVIEW;
+        }
+        return ignoreUnavailable
+                ? SalvageResult.Mode.EXECUTE_IGNORING_UNAVAILABLE
+                : SalvageResult.Mode.EXECUTE;
+    }
+
+    private void print(int number, SalvageResult result) {
+        out().printf(
+                        "%s-%d %s on node %d: the log starts at offset %d, and the next record gets"
+                                + " offset %d%n",
+                        topic,
+                        number,
+                        execute ? "was salvaged" : "can be salvaged",
+                        result.nodeId(),
+                        result.logStartOffset(),
+                        result.nextOffset());
+        for (var range : result.lost()) {
+            out().printf(
+                            "  lost: offsets %d to %d (%d)%n",
+                            range.startOffset(),
+                            range.endOffset() - 1,
+                            range.endOffset() - range.startOffset());
+        }
+        if (result.skippedOffsets() > 0) {
+            out().printf(
+                            "  skipped: %d offsets from %d on, because the last records written may"
+                                    + " be in no checkpoint%n",
+                            result.skippedOffsets(), result.nextOffset() - result.skippedOffsets());
+        } else if (result.lost().isEmpty()) {
+            out().println("  no record is lost");
+        }
+        if (!result.unavailableNodes().isEmpty()) {
+            out().println(
+                            "  not included: the unavailable replicas on nodes "
+                                    + result.unavailableNodes());
+        }
+    }
+
+    private static Json json(int number, SalvageResult result) {
+        var lost =
+                result.lost().stream()
+                        .map(
+                                range ->
+                                        Json.object()
+                                                .put("startOffset", range.startOffset())
+                                                .put("endOffset", range.endOffset()));
+        return Json.object()
+                .put("partition", number)
+                .put("node", result.nodeId())
+                .put("logStartOffset", result.logStartOffset())
+                .put("nextOffset", result.nextOffset())
+                .put("lost", lost.toList())
+                .put("skippedOffsets", result.skippedOffsets())
+                .put("unavailableNodes", result.unavailableNodes());
+    }
+}

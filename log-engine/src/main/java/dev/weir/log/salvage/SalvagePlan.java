@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.salvage;
+
+import dev.weir.log.epoch.LeaderEpochHistory;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Describes how one replica rebuilds a partition's log from the intact records of all replicas.
+/// The plan is computed from its inputs alone, so a preview and an execution agree.
+///
+/// @param nodeId the replica that rebuilds its log and then leads
+/// @param startOffset the log start offset
+/// @param endOffset the offset that the next record gets
+/// @param epochs the leader epochs that the rebuilt log follows
+/// @param pieces where each intact range is read from; ascending and disjoint
+public record SalvagePlan(
+        int nodeId,
+        long startOffset,
+        long endOffset,
+        LeaderEpochHistory epochs,
+        List<Piece> pieces) {
+
+    /// Offsets that are skipped when the newest records are lost. The checkpoints trail the log by
+    /// about a second, so offsets above the known end may have been acknowledged.
+    public static final long END_MARGIN = 100_000_000;
+
+    /// A directory of a replica.
+    ///
+    /// @param isComplete whether the replica is in the ISR or ELR, so that it had every committed
+    ///   record
+    /// @param mayRebuild whether the replica has lost data, so that its log is replaced in any case
+    public record Source(int nodeId, boolean isComplete, boolean mayRebuild, LogSummary log) {}
+
+    /// Offsets that are taken from one directory of one node.
+    public record Piece(OffsetRange range, int nodeId, String directory) {}
+
+    /// Copies the list.
+    public SalvagePlan {
+        pieces = List.copyOf(pieces);
+    }
+
+    /// Computes the plan.
+    ///
+    /// @return empty if no replica has lost data
+    public static Optional<SalvagePlan> of(List<Source> sources) {
+        var epochs =
+                sources.stream()
+                        .filter(source -> !source.log().epochs().entries().isEmpty())
+                        .max(
+                                Comparator.comparing(Source::isComplete)
+                                        .thenComparingInt(
+                                                it -> it.log().epochs().latestEpoch().orElse(-1))
+                                        .thenComparingLong(it -> it.log().knownEndOffset()))
+                        .map(source -> source.log().epochs())
+                        .orElse(LeaderEpochHistory.empty());
+        var largestFirst =
+                sources.stream()
+                        .sorted(Comparator.comparingLong(source -> -size(source.log().intact())))
+                        .toList();
+        return largestFirst.stream()
+                .filter(Source::mayRebuild)
+                .findFirst()
+                .map(target -> of(target.nodeId(), largestFirst, epochs));
+    }
+
+    private static SalvagePlan of(int nodeId, List<Source> sources, LeaderEpochHistory epochs) {
+        long start = sources.stream().mapToLong(it -> it.log().startOffset()).max().orElse(0);
+        long knownEnd = start;
+        var pieces = new TreeMap<Long, Piece>();
+        // Local segments come first because they can stay where they are.
+        var localFirst = Comparator.comparing((Source source) -> source.nodeId() != nodeId);
+        for (var source : sources.stream().sorted(localFirst).toList()) {
+            long limit = divergenceOffset(source.log().epochs(), epochs);
+            knownEnd = Math.max(knownEnd, Math.min(limit, source.log().knownEndOffset()));
+            for (var range : source.log().intact()) {
+                for (var gap :
+                        gaps(
+                                pieces.values(),
+                                Math.max(start, range.from()),
+                                Math.min(limit, range.to()))) {
+                    pieces.put(
+                            gap.from(), new Piece(gap, source.nodeId(), source.log().directory()));
+                }
+            }
+        }
+        long intactEnd = pieces.isEmpty() ? start : pieces.lastEntry().getValue().range().to();
+        boolean isEndCertain =
+                intactEnd >= knownEnd && sources.stream().anyMatch(Source::isComplete);
+        long end = isEndCertain ? intactEnd : Math.max(intactEnd, knownEnd) + END_MARGIN;
+        return new SalvagePlan(nodeId, start, end, epochs, List.copyOf(pieces.values()));
+    }
+
+    /// Returns the offset from which a log may hold other records than the reference (KIP-101).
+    private static long divergenceOffset(LeaderEpochHistory log, LeaderEpochHistory reference) {
+        if (log.entries().isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        long end = Long.MAX_VALUE;
+        for (var entry : log.entries().reversed()) {
+            var common = reference.endOffsetFor(entry.leaderEpoch(), Long.MAX_VALUE);
+            if (common.isPresent() && common.get().leaderEpoch() == entry.leaderEpoch()) {
+                return Math.min(end, common.get().endOffset());
+            }
+            end = entry.startOffset();
+        }
+        return end;
+    }
+
+    /// Returns the offsets between `from` and `to` that none of the ascending pieces covers.
+    private static List<OffsetRange> gaps(Collection<Piece> pieces, long from, long to) {
+        var gaps = new ArrayList<OffsetRange>();
+        long at = from;
+        for (var piece : pieces) {
+            long gapEnd = Math.min(to, piece.range().from());
+            if (at < gapEnd) {
+                gaps.add(new OffsetRange(at, gapEnd));
+            }
+            at = Math.max(at, piece.range().to());
+        }
+        if (at < to) {
+            gaps.add(new OffsetRange(at, to));
+        }
+        return gaps;
+    }
+
+    private static long size(List<OffsetRange> ranges) {
+        return ranges.stream().mapToLong(range -> range.to() - range.from()).sum();
+    }
+
+    /// The offsets that are skipped as a precaution at the end of the log: 0 or [#END_MARGIN].
+    public long skippedOffsets() {
+        long intactEnd = pieces.isEmpty() ? startOffset : pieces.getLast().range().to();
+        return endOffset > intactEnd ? END_MARGIN : 0;
+    }
+
+    /// The offsets that are known to have been written and that no replica has any more.
+    public List<OffsetRange> lost() {
+        return gaps(pieces, startOffset, endOffset - skippedOffsets());
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica;
+
+import dev.weir.log.salvage.LogSummary;
+import dev.weir.log.salvage.OffsetRange;
+import dev.weir.log.salvage.SalvagePlan;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+
+/// The steps of salvaging a partition that run on one of its replicas (ADR 26).
+///
+/// Thread-safe; no method blocks. A step that cannot be done fails its future with an exception
+/// whose message names the cause.
+public interface ReplicaSalvage {
+
+    /// What a replica still holds.
+    ///
+    /// @param hasLostData whether its log is refused, or was quarantined and is not refilled yet
+    /// @param logs its log and its pending quarantined logs
+    record Scan(boolean hasLostData, List<LogSummary> logs) {}
+
+    /// Reads all files of the replica and changes nothing.
+    CompletableFuture<Scan> scan();
+
+    /// Reads about 1 MiB of the batches that the last [#scan] found in a directory, from the start
+    /// of a range on. Returns no bytes if the range has none.
+    CompletableFuture<ByteBuffer> read(String directory, OffsetRange range);
+
+    /// Replaces the replica's log according to a plan made from the last [#scan], and opens it.
+    /// Durable on completion. Fails if the partition has had a leader since the scan.
+    ///
+    /// @param leaderEpoch the partition's epoch before the scan
+    /// @param replicas returns the other replicas by node id, as this replica reaches them
+    CompletableFuture<Void> rebuild(
+            int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas);
+}
