@@ -18,6 +18,7 @@ import dev.weir.broker.lifecycle.ClusterMembership;
 import dev.weir.broker.lifecycle.ControllerRequests;
 import dev.weir.broker.lifecycle.DuplicateMarker;
 import dev.weir.broker.lifecycle.GcMonitor;
+import dev.weir.broker.lifecycle.OlderCopyDetector;
 import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.broker.lifecycle.WorkAge;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
@@ -221,6 +222,8 @@ public final class BrokerNode implements AutoCloseable {
                         () -> pauses.withoutPauses(data.oldestFlushMs()),
                         () -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()));
         metadata.watchWork(workAge, workAge::deafMs);
+        problems.addSource(metadata::divergence);
+        warnIfOlderCopy(data, metadata);
         var loop = loops.workers().next();
         var replication = replication(data, links, metadata.channels(), loop);
         links.readFrom(new CopyReads(forwarding(metadata.channels(), replication))::read);
@@ -262,6 +265,24 @@ public final class BrokerNode implements AutoCloseable {
                 .ifPresent(console -> parts.add(Part.CONSOLE, console::close));
         server = listeners.forClients(forClients);
         parts.add(Part.LISTENER, server::close);
+    }
+
+    /// The subscription ends with the metadata.
+    private void warnIfOlderCopy(DataDirectories data, NodeMetadata metadata) {
+        Runnable warn =
+                () -> {
+                    if (!metadata.hasLoggedOlderCopy()) {
+                        LOG.warn(
+                                "{} is an older copy: the cluster knows a later start of this node."
+                                        + " Its replicas leave the ISR and catch up wherever"
+                                        + " another replica is in sync",
+                                config.dataDir());
+                    }
+                };
+        var start = data.start();
+        var detector =
+                new OlderCopyDetector(config.nodeId(), start.incarnation(), start.users(), warn);
+        var _ = metadata.source().subscribe(detector);
     }
 
     private NodeMetadata metadata(EventLoops loops) {

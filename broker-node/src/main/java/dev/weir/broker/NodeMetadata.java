@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
@@ -40,6 +41,16 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
 
     /// Sets how this node's controller, if it has one, identifies the process at an endpoint.
     default void identifyWith(IdentityProbe probe) {}
+
+    /// Returns a conflict between this node's metadata log and another voter's. Does not block.
+    default Optional<NodeProblem> divergence() {
+        return Optional.empty();
+    }
+
+    /// Returns whether this process has already logged that its disk is an older copy.
+    default boolean hasLoggedOlderCopy() {
+        return false;
+    }
 
     /// Hands over what only this node does for the others, while they still reach it.
     void handOver();

@@ -29,7 +29,7 @@ final class QuorumEntry {
         var leader = quorum.leaderHint();
         return leader.isPresent()
                 ? "node " + leader.getAsInt() + " leads the metadata quorum"
-                : waitsForAMajority();
+                : quorum.admissionObstacle().orElseGet(this::waitsForAMajority);
     }
 
     private String waitsToBeAdded() {

@@ -11,10 +11,14 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.QuorumMetadataSource;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.peer.VoterGate;
 import dev.weir.metadata.watch.Subscription;
 import dev.weir.turns.NamedThreads;
 
@@ -22,6 +26,7 @@ import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -113,6 +118,24 @@ final class VotingMetadata implements NodeMetadata {
     @Override
     public void identifyWith(IdentityProbe probe) {
         quorum.identifyWith(probe);
+    }
+
+    @Override
+    public Optional<NodeProblem> divergence() {
+        return quorum.divergences().values().stream()
+                .findFirst()
+                .map(
+                        difference ->
+                                new NodeProblem(
+                                        HealthCode.METADATA_DIVERGED,
+                                        Severity.BROKEN,
+                                        difference,
+                                        VoterGate.DIVERGENCE_REMEDY + "."));
+    }
+
+    @Override
+    public boolean hasLoggedOlderCopy() {
+        return quorum.hasLoggedOlderCopy();
     }
 
     @Override

@@ -151,6 +151,7 @@ class ReplacedDiskIT {
         // Then every acknowledged record is there
         var expected = IntStream.range(0, 200).mapToObj(i -> "record " + i).toList();
         assertThat(read(partition.partition(), 200)).isEqualTo(expected);
+        assertThat(node.logText()).containsOnlyOnce("is an older copy");
     }
 
     private void produce(int partition, int from, int to) {

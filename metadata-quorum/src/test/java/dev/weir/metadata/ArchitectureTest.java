@@ -25,6 +25,8 @@ class ArchitectureTest {
     private static final String WIRE = "dev.weir.metadata.controller.wire";
     private static final String LOG = "dev.weir.metadata.log";
     private static final String IDENTITY = "dev.weir.metadata.identity";
+    private static final String PEER = "dev.weir.metadata.quorum.peer";
+    private static final String PEER_CORE = PEER + ".core";
     private static final String SCHEMA = "dev.weir.metadata.v1";
 
     private static final JavaClasses CLASSES =
@@ -53,7 +55,7 @@ class ArchitectureTest {
     void onlyTheQuorumPackageImportsRatis() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("dev.weir.metadata.quorum")
+                .resideOutsideOfPackages("dev.weir.metadata.quorum", PEER)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.apache.ratis..")
@@ -143,7 +145,7 @@ class ArchitectureTest {
     void onlyCodecsSeeTheSchema() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(SCHEMA, CODEC, IMAGE, WIRE)
+                .resideOutsideOfPackages(SCHEMA, CODEC, IMAGE, WIRE, PEER)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(SCHEMA)
@@ -153,11 +155,12 @@ class ArchitectureTest {
 
     @Test
     void theControllersCoreIsPure() {
+        onlyKnows(PEER_CORE);
         onlyKnows(TIMING_CORE);
         onlyKnows(CORE, RECORDS, CODEC, IMAGE, CONFIG, TIMING_CORE, "org.pcollections");
         noClasses()
                 .that()
-                .resideInAnyPackage(CORE, TIMING_CORE)
+                .resideInAnyPackage(CORE, TIMING_CORE, PEER_CORE)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..")

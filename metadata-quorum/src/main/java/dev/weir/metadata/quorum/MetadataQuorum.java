@@ -16,6 +16,8 @@ import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.MetadataLog;
+import dev.weir.metadata.quorum.peer.VoterGate;
+import dev.weir.metadata.quorum.peer.VoterStateFile;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.MetadataWatch;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -45,6 +48,7 @@ public final class MetadataQuorum implements AutoCloseable {
     private final FileHistory history;
     private final ImagePublisher publisher = new ImagePublisher();
     private final ControllerLoop controller;
+    private final VoterGate gate;
     private final RatisMetadataLog log;
     private final QuorumWatch watch;
     private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -81,11 +85,13 @@ public final class MetadataQuorum implements AutoCloseable {
         var appliedOffset = history.latestOffset();
         MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
         try {
+            gate = new VoterGate(directory, publisher::image, history::imageAt, halt);
             log =
                     RatisMetadataLog.start(
                             config,
                             directory,
                             new AppliedState(history, publisher, controller),
+                            gate,
                             halt);
         } catch (RuntimeException e) {
             MicrometerMetricRegistries.unroute(directory.identity().peerId());
@@ -96,6 +102,7 @@ public final class MetadataQuorum implements AutoCloseable {
             requireWholeLog(appliedOffset, log.isAlone());
         } catch (RuntimeException e) {
             log.close();
+            gate.close();
             MicrometerMetricRegistries.unroute(directory.identity().peerId());
             history.close();
             throw e;
@@ -141,6 +148,24 @@ public final class MetadataQuorum implements AutoCloseable {
         var identity = new DirectoryIdentity(clusterId, nodeId, UUID.randomUUID());
         MetadataDirectory.format(directory, identity, RaftGroupDirectory::format);
         return identity;
+    }
+
+    /// Moves a stopped voter's Raft log, snapshots and history into a subdirectory. The voter keeps
+    /// its identity, and at its next start recovers from the other voters as a stale one. Durable
+    /// on return, and can be repeated after a crash.
+    ///
+    /// @param name the name of the new subdirectory
+    /// @param first runs before anything is moved, while the directory is locked
+    /// @throws dev.weir.metadata.QuorumException the directory is in use, is not this node's, or
+    ///   cannot be written
+    public static void discardLog(Path directory, int nodeId, String name, Runnable first) {
+        try (var held = MetadataDirectory.open(directory, nodeId, null)) {
+            first.run();
+            var state = new VoterStateFile(directory);
+            state.write(state.read().withoutLog());
+            RaftGroupDirectory.moveLog(held, directory.resolve(name));
+            RaftGroupDirectory.format(directory, held.identity());
+        }
     }
 
     /// Reads whose directory it is, without locking it.
@@ -283,6 +308,30 @@ public final class MetadataQuorum implements AutoCloseable {
         return log.voterProgress();
     }
 
+    /// Returns why the checks against the other voters keep this one from taking part, in one line
+    /// for an operator: its disk is stale, it is not at its quorum address, or its log has
+    /// diverged.
+    public Optional<String> admissionObstacle() {
+        return gate.obstacle();
+    }
+
+    /// Returns whether this voter's disk is known to be an older copy and has not caught up yet.
+    public boolean isStale() {
+        return gate.isStale();
+    }
+
+    /// Returns whether this process has logged that its disk is an older copy.
+    public boolean hasLoggedOlderCopy() {
+        return gate.hasLoggedOlderCopy();
+    }
+
+    /// Returns what differs, by the node id of each voter whose metadata log contradicts this
+    /// node's. An entry survives restarts, until one of the two histories is discarded or the voter
+    /// is removed.
+    public SortedMap<Integer, String> divergences() {
+        return gate.divergences();
+    }
+
     /// The past.
     public MetadataHistory history() {
         return history;
@@ -296,6 +345,7 @@ public final class MetadataQuorum implements AutoCloseable {
         }
         watch.close();
         log.close();
+        gate.close();
         controller.close();
         publisher.close();
         history.close();

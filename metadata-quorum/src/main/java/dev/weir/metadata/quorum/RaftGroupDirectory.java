@@ -21,6 +21,7 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Properties;
 
 /// `raft/<clusterId>/`: laid out once by `format`, and checked before every start, because the
@@ -57,6 +58,22 @@ final class RaftGroupDirectory {
         AtomicFile.syncDirectory(group);
         AtomicFile.syncParent(group);
         AtomicFile.syncDirectory(directory);
+    }
+
+    /// Moves the group and the history into the new directory `target`. Durable on return.
+    static void moveLog(MetadataDirectory directory, Path target) {
+        try {
+            PrivateDirectories.create(target);
+            for (var part : List.of(directory.raftPath(), directory.historyPath())) {
+                if (Files.exists(part)) {
+                    Files.move(part, target.resolve(directory.path().relativize(part)));
+                }
+            }
+        } catch (IOException e) {
+            throw new QuorumException.Io(target, "move the metadata log to", e);
+        }
+        AtomicFile.syncDirectory(target);
+        AtomicFile.syncParent(target);
     }
 
     /// Refuses a group that is missing, foreign, or has lost its vote.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.metadata.quorum.peer.InboundCall;
+import dev.weir.metadata.quorum.peer.VoterGate;
+
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -28,17 +31,21 @@ import java.util.function.Consumer;
 ///
 /// The library does not look at whom a voter's call is addressed to either: a voter that is listed
 /// under another's address would answer for both, and count twice.
+///
+/// Votes, entries and snapshots also have to pass the [VoterGate].
 final class RaftServices implements GrpcServices.Customizer, ServerInterceptor {
 
     private static final String VOTERS_SERVICE = "ratis.grpc.RaftServerProtocolService";
 
     private final String peerId;
+    private final VoterGate gate;
 
     /// Nobody listens until the server runs.
     private volatile Consumer<RaftPeerId> linkBroken = _ -> {};
 
     /// @param peerId this voter's name
-    RaftServices(String peerId) {
+    RaftServices(String peerId, VoterGate gate) {
+        this.gate = gate;
         this.peerId = peerId;
     }
 
@@ -52,13 +59,17 @@ final class RaftServices implements GrpcServices.Customizer, ServerInterceptor {
     @Override
     public NettyServerBuilder customize(
             NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return builder.intercept(this);
+        return builder.addService(gate.service()).intercept(this);
     }
 
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (VOTERS_SERVICE.equals(call.getMethodDescriptor().getServiceName())) {
+        var service = call.getMethodDescriptor().getServiceName();
+        if (VoterGate.SERVICE.equals(service)) {
+            return next.startCall(call, headers);
+        }
+        if (VOTERS_SERVICE.equals(service)) {
             return new Addressed<>(call, next.startCall(call, headers));
         }
         call.close(
@@ -67,10 +78,11 @@ final class RaftServices implements GrpcServices.Customizer, ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    /// Ends a call at its first message for another voter.
+    /// Ends a call at its first message for another voter, or that the gate refuses.
     private final class Addressed<Q, R> extends SimpleForwardingServerCallListener<Q> {
 
         private final ServerCall<Q, R> call;
+        private final InboundCall inbound = new InboundCall(gate);
         private boolean isEnded;
         private @Nullable RaftPeerId appender;
 
@@ -88,14 +100,21 @@ final class RaftServices implements GrpcServices.Customizer, ServerInterceptor {
             if (message instanceof AppendEntriesRequestProto && appender == null) {
                 appender = header == null ? null : RaftPeerId.valueOf(header.getRequestorId());
             }
-            if (header == null || header.getReplyId().toStringUtf8().equals(peerId)) {
+            if (header == null) {
                 super.onMessage(message);
-                return;
+            } else if (!header.getReplyId().toStringUtf8().equals(peerId)) {
+                end("this is voter " + peerId);
+            } else {
+                inbound.filter(header.getRequestorId().toStringUtf8(), message)
+                        .ifPresentOrElse(
+                                super::onMessage,
+                                () -> end("voter " + peerId + " refuses; its log has the reason"));
             }
+        }
+
+        private void end(String reason) {
             isEnded = true;
-            call.close(
-                    Status.FAILED_PRECONDITION.withDescription("this is voter " + peerId),
-                    new Metadata());
+            call.close(Status.FAILED_PRECONDITION.withDescription(reason), new Metadata());
             super.onCancel();
         }
 

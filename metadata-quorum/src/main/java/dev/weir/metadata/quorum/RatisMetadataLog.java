@@ -10,6 +10,8 @@ import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.log.LogListener;
 import dev.weir.metadata.log.MetadataLog;
 import dev.weir.metadata.log.ProposalOutcome;
+import dev.weir.metadata.quorum.peer.GatedTransport;
+import dev.weir.metadata.quorum.peer.VoterGate;
 
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -86,6 +88,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// follows once a leader is known.
     ///
     /// @param directory open, and checked by [RaftGroupDirectory#check]
+    /// @param gate opened here; the caller closes it
     /// @throws QuorumException.PortTaken the listener's port is in use
     /// @throws QuorumException.StartFailed the log or a snapshot is damaged; the process must end,
     ///   because the library keeps its lock
@@ -93,6 +96,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             QuorumConfig config,
             MetadataDirectory directory,
             LogListener listener,
+            VoterGate gate,
             HaltCallback halt) {
         QuorumPort.keepProcess();
         VoterNames.register();
@@ -100,7 +104,10 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         var identity = directory.identity();
         var groupId = RaftGroupId.valueOf(identity.clusterId());
         var stateMachine = new BatchStateMachine(listener, halt);
-        var services = new RaftServices(identity.peerId());
+        var services = new RaftServices(identity.peerId(), gate);
+        var properties = RatisProperties.of(directory.raftPath(), config, port);
+        var parameters = parameters(services);
+        GatedTransport.install(properties, parameters, gate);
         var threads = new HaltingThreadGroup(identity.peerId(), halt);
         RaftServer server = null;
         try {
@@ -111,14 +118,15 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                             .setStateMachine(stateMachine)
                             .setOption(RaftStorage.StartupOption.RECOVER)
                             .setThreadGroup(threads)
-                            .setProperties(RatisProperties.of(directory.raftPath(), config, port))
-                            .setParameters(parameters(services))
+                            .setProperties(properties)
+                            .setParameters(parameters)
                             .build();
             server.start();
 
             var log = new RatisMetadataLog(server, stateMachine, groupId, port);
             var lostLeader = new LostLeader(log, new RepeatedProbe(new TcpBrokerProbe()));
             services.onLinkBroken(lostLeader::linkBroken);
+            gate.open(log.division);
             return log;
         } catch (IOException | RuntimeException e) {
             stateMachine.closing();

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
-import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
@@ -34,8 +32,7 @@ final class RatisProperties {
     }
 
     private static void network(RaftProperties properties, String host, int port) {
-        // Only the gRPC transport: the others advance a diverged follower's match index.
-        RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
+        // GatedTransport selects gRPC: the others advance a diverged follower's match index.
         GrpcConfigKeys.Server.setHost(properties, host);
         GrpcConfigKeys.Server.setPort(properties, port);
         // Epoll would unpack a native library into /tmp, which may be mounted noexec.

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.history.ImageAt;
+import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.quorum.peer.VoterGate;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -18,6 +23,12 @@ final class QuorumConfigs {
             new QuorumConfig.History(24 * 3_600_000L, 256L << 20);
 
     private QuorumConfigs() {}
+
+    /// The gate of a log that is started without images.
+    static VoterGate gate(MetadataDirectory directory, HaltCallback halt) {
+        return new VoterGate(
+                directory, () -> ClusterImage.EMPTY, _ -> new ImageAt.Unavailable(0, 0), halt);
+    }
 
     /// A quorum of one on any loopback port.
     static QuorumConfig alone(Path directory, int nodeId) {

@@ -34,7 +34,13 @@ class QuorumWatchTest {
         MetadataQuorum.format(directory, UUID.randomUUID(), RunningNode.NODE);
         held = MetadataDirectory.open(directory, RunningNode.NODE, null);
         reserve = DiskReserve.take(directory, WATERMARK, usable::get);
-        log = RatisMetadataLog.start(RunningNode.config(directory), held, listener, halts);
+        log =
+                RatisMetadataLog.start(
+                        RunningNode.config(directory),
+                        held,
+                        listener,
+                        QuorumConfigs.gate(held, halts),
+                        halts);
         Await.until("leader", listener::isReady);
     }
 

@@ -219,7 +219,9 @@ class RatisMetadataLogTest {
         var held = MetadataDirectory.open(config.directory(), NODE, null);
         open.add(held);
         RaftGroupDirectory.check(held);
-        var log = RatisMetadataLog.start(config, held, listener, halts);
+        var log =
+                RatisMetadataLog.start(
+                        config, held, listener, QuorumConfigs.gate(held, halts), halts);
         open.add(log);
         return log;
     }

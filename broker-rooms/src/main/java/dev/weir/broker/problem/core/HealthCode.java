@@ -12,6 +12,7 @@ public enum HealthCode {
     CONTROLLER_UNRESPONSIVE,
     VOTER_UNREACHABLE,
     METADATA_STALE,
+    METADATA_DIVERGED,
 
     // Nodes and their addresses.
     NODE_DOWN,

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer.core;
+
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// A voter's Raft state at one moment.
+///
+/// @param term the voter's current term
+/// @param isLeader whether it leads that term
+/// @param last the last entry of its log or snapshot
+/// @param commitIndex the last index that it knows to be committed; -1 if there is none
+/// @param voters quorum address by voter name, from the newest configuration in its log. During a
+///   change it has the old and the new voters
+public record RaftState(
+        long term,
+        boolean isLeader,
+        LogPosition last,
+        long commitIndex,
+        SortedMap<String, String> voters) {
+
+    public RaftState {
+        voters = Collections.unmodifiableSortedMap(new TreeMap<>(voters));
+    }
+}

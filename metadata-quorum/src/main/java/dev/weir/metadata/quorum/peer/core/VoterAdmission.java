@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer.core;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// Decides with which other voters one process of a voter may exchange votes and log entries (ADR
+/// 0024).
+///
+/// - **Identity.** Voters call each other at their quorum addresses and persist the start that
+///   responds. A process takes part only with voters that have persisted its start. A copy at
+///   another address is never called, so it never takes part.
+/// - **Freshness.** If another voter has persisted a start that this disk does not account for, the
+///   disk is stale. A stale voter learns from the others the highest term and the best log that it
+///   may have contributed to, and acts as if it had both until it has caught up.
+/// - **History.** Voters whose logs contradict each other exchange nothing.
+///
+/// The caller must make [#state] durable before it sends the result of [#status]. Not thread-safe.
+public final class VoterAdmission {
+
+    /// The number of own starts that are kept. A voter that is absent for more starts than this
+    /// causes one unnecessary recovery, which is safe.
+    static final int STARTS_MAX = 256;
+
+    private final String self;
+    private final UUID start;
+    private final List<UUID> starts;
+    private final SortedMap<String, UUID> peerStarts;
+    private final SortedMap<String, Divergence> divergences;
+    private boolean isStale;
+    private long forgottenTerm;
+    private RaftState own;
+
+    /// The latest response of each voter.
+    private final SortedMap<String, PeerStatus> statuses = new TreeMap<>();
+
+    /// The first response of each voter's latest process since this disk was found to be stale.
+    private final Map<String, PeerStatus> witnesses = new TreeMap<>();
+
+    /// The voters that have responded, or whose call has failed, at least once.
+    private final Set<String> called = new TreeSet<>();
+
+    /// The voters that have persisted this start.
+    private final Set<String> confirmed = new TreeSet<>();
+
+    /// The lowest term and log that a stale voter may support.
+    private record Floor(long term, LogPosition last) {}
+
+    /// A request for a vote, sent or received.
+    ///
+    /// @param isPreVote whether it is a pre-vote, which changes no state
+    /// @param term the candidate's term
+    /// @param last the end of the candidate's log
+    public record VoteRequest(boolean isPreVote, long term, LogPosition last) {}
+
+    /// Why a starting voter does not take part yet.
+    public sealed interface Obstacle {
+
+        /// The disk is stale.
+        ///
+        /// @param awaited the voters that must still respond; empty while it waits for a leader
+        record Stale(List<String> awaited) implements Obstacle {}
+
+        /// These voters respond, but have not reached this process at its quorum address.
+        record NotReached(List<String> voters) implements Obstacle {}
+    }
+
+    /// @param self this voter's name
+    /// @param start the random id of this process
+    /// @param state what the disk has
+    /// @param own this voter's Raft state
+    public VoterAdmission(String self, UUID start, VoterState state, RaftState own) {
+        this.self = self;
+        this.start = start;
+        this.starts = new ArrayList<>(state.starts());
+        this.peerStarts = new TreeMap<>(state.peerStarts());
+        this.divergences = new TreeMap<>(state.divergences());
+        this.isStale = state.isStale();
+        this.forgottenTerm = state.forgottenTerm();
+        this.own = own;
+    }
+
+    /// Returns what must be persisted.
+    public VoterState state() {
+        return new VoterState(starts, peerStarts, isStale, forgottenTerm, divergences);
+    }
+
+    /// Returns the response to a call from another voter.
+    public PeerStatus status(String caller, RaftState raft) {
+        accountFor(start);
+        return new PeerStatus(
+                start,
+                starts,
+                isStale,
+                raft,
+                Optional.ofNullable(peerStarts.get(caller)),
+                Optional.ofNullable(divergences.get(caller)).filter(Divergence::isOwn));
+    }
+
+    private void accountFor(UUID ownStart) {
+        if (!starts.contains(ownStart)) {
+            starts.add(ownStart);
+            if (starts.size() > STARTS_MAX) {
+                starts.removeFirst();
+            }
+        }
+    }
+
+    /// Takes the response of a voter that was called at its quorum address.
+    ///
+    /// @param comparison the outcome of comparing the two logs in that call
+    /// @param difference what differs; used only if the logs have diverged
+    public void onStatus(
+            String peer,
+            PeerStatus status,
+            HistoryComparison.Result comparison,
+            String difference) {
+        called.add(peer);
+        statuses.put(peer, status);
+        updateDivergence(peer, status, comparison, difference);
+        // An unaccounted start stays on record until the peer has seen it.
+        var recorded = peerStarts.get(peer);
+        if (recorded == null || status.starts().contains(recorded)) {
+            peerStarts.put(peer, status.start());
+        }
+        status.callerStart().ifPresent(ownStart -> onOwnStart(peer, ownStart));
+        if (isStale) {
+            witnesses.merge(
+                    peer, status, (first, now) -> first.start().equals(now.start()) ? first : now);
+        }
+    }
+
+    /// Often only one of the two voters can see the contradiction, so each keeps the other's finding.
+    private void updateDivergence(
+            String peer,
+            PeerStatus status,
+            HistoryComparison.Result comparison,
+            String difference) {
+        var earlier = divergences.remove(peer);
+        var reported = status.divergence().filter(found -> found.peerStart().equals(start));
+        if (comparison instanceof HistoryComparison.Result.Diverged) {
+            divergences.put(peer, new Divergence(status.start(), difference, true));
+        } else if (comparison instanceof HistoryComparison.Result.Unknown
+                && earlier != null
+                && earlier.isOwn()) {
+            divergences.put(peer, new Divergence(status.start(), earlier.description(), true));
+        } else if (reported.isPresent()) {
+            divergences.put(
+                    peer, new Divergence(status.start(), reported.get().description(), false));
+        }
+    }
+
+    private void onOwnStart(String peer, UUID ownStart) {
+        if (ownStart.equals(start)) {
+            confirmed.add(peer);
+        } else if (!starts.contains(ownStart) && !isDiverged(peer)) {
+            isStale = true;
+            accountFor(ownStart);
+        }
+    }
+
+    /// Notes that a call to a voter has failed.
+    public void onUnreachable(String peer) {
+        called.add(peer);
+    }
+
+    /// Notes that a voter runs a version without these checks. It is trusted, so that a rolling
+    /// upgrade keeps its majority.
+    public void onUnsupported(String peer) {
+        called.add(peer);
+        confirmed.add(peer);
+    }
+
+    /// Takes this voter's current Raft state, and ends the recovery of a stale voter that has
+    /// caught up.
+    ///
+    /// @param isDurable whether the log is flushed up to its end
+    public void onOwnState(RaftState raft, boolean isDurable) {
+        own = raft;
+        if (own.voters().isEmpty()) {
+            return;
+        }
+        var peers = peers().keySet();
+        divergences.keySet().retainAll(peers);
+        statuses.keySet().retainAll(peers);
+        peerStarts.keySet().retainAll(peers);
+        if (isStale && isDurable) {
+            floor().filter(floor -> raft.term() >= floor.term())
+                    .filter(floor -> raft.last().isAtLeast(floor.last()))
+                    .ifPresent(this::endRecovery);
+        }
+    }
+
+    private void endRecovery(Floor floor) {
+        isStale = false;
+        forgottenTerm = Math.max(forgottenTerm, floor.term());
+        witnesses.clear();
+    }
+
+    /// Returns whether this voter may send this request to `peer`, or consider it from `peer`.
+    public boolean mayVote(String peer, VoteRequest request) {
+        if (isDiverged(peer) || !isConfirmedBy(peer)) {
+            return false;
+        }
+        if (!isUnknownTo(peer) && !isConfirmedByMajority()) {
+            return false;
+        }
+        return floor().filter(floor -> request.last().isAtLeast(floor.last()))
+                .filter(floor -> request.isPreVote() || request.term() > floor.term())
+                .isPresent();
+    }
+
+    /// Returns whether this voter may take entries or a snapshot from the leader of a term. Before
+    /// the first ones of a connection, the leader must also have responded to a new call and
+    /// [#isConfirmedBy] must hold.
+    public boolean mayFollow(String leader, long term) {
+        return !isDiverged(leader) && floor().filter(floor -> term >= floor.term()).isPresent();
+    }
+
+    /// Returns whether a voter has persisted this start, or does not count this node as a voter.
+    public boolean isConfirmedBy(String peer) {
+        return confirmed.contains(peer) || isUnknownTo(peer);
+    }
+
+    private boolean isUnknownTo(String peer) {
+        var status = statuses.get(peer);
+        return status != null && !status.raft().voters().containsKey(self);
+    }
+
+    /// Every voter that can be reached is heard first, because any one may know of a later start.
+    private boolean isConfirmedByMajority() {
+        var others = otherVoters();
+        long count = 1 + others.stream().filter(confirmed::contains).count();
+        return called.containsAll(others) && 2 * count > others.size() + 1;
+    }
+
+    /// Returns what this voter may have promised, or empty if too few voters have responded to
+    /// tell.
+    private Optional<Floor> floor() {
+        long term = forgottenTerm;
+        var last = LogPosition.NONE;
+        if (!isStale) {
+            return Optional.of(new Floor(term, last));
+        }
+        if (!awaitedWitnesses().isEmpty()) {
+            return Optional.empty();
+        }
+        for (var witness : witnesses.entrySet()) {
+            if (!isDiverged(witness.getKey())) {
+                var raft = witness.getValue().raft();
+                term = Math.max(term, raft.term());
+                last = last.isAtLeast(raft.last()) ? last : raft.last();
+            }
+        }
+        return Optional.of(new Floor(term, last));
+    }
+
+    /// Enough voters have responded if every majority that included this voter has a current member
+    /// among them, or if there is no other voter to ask.
+    private List<String> awaitedWitnesses() {
+        var others = otherVoters();
+        int voters = others.size() + 1;
+        int majority = voters / 2 + 1;
+        long current =
+                others.stream()
+                        .map(witnesses::get)
+                        .filter(status -> status != null && !status.isStale())
+                        .count();
+        return current > voters - majority
+                ? List.of()
+                : others.stream().filter(peer -> !witnesses.containsKey(peer)).toList();
+    }
+
+    /// The voters of the most up-to-date log, since a stale log may name voters that were replaced.
+    private SortedMap<String, String> newestVoters() {
+        var newest = own;
+        for (var entry : statuses.entrySet()) {
+            var raft = entry.getValue().raft();
+            if (!newest.last().isAtLeast(raft.last()) && !isDiverged(entry.getKey())) {
+                newest = raft;
+            }
+        }
+        return newest.voters();
+    }
+
+    private Set<String> otherVoters() {
+        var others = new TreeSet<>(newestVoters().keySet());
+        others.remove(self);
+        return others;
+    }
+
+    /// Returns the quorum address of every voter that is to be called, by voter name.
+    public SortedMap<String, String> peers() {
+        var peers = new TreeMap<>(newestVoters());
+        peers.putAll(own.voters());
+        peers.remove(self);
+        return peers;
+    }
+
+    /// Returns whether there is no reason to call a voter again before it calls or leads.
+    public boolean isSettledWith(String peer) {
+        return confirmed.contains(peer) && !isStale && !isDiverged(peer);
+    }
+
+    /// Returns whether a voter has reported that it is recovering from a stale disk.
+    public boolean isRecovering(String peer) {
+        var status = statuses.get(peer);
+        return status != null && status.isStale();
+    }
+
+    /// Returns what differs between this voter's log and a voter's, whichever of them found it.
+    public Optional<String> divergence(String peer) {
+        return Optional.ofNullable(divergences.get(peer)).map(Divergence::description);
+    }
+
+    private boolean isDiverged(String peer) {
+        return divergences.containsKey(peer);
+    }
+
+    /// Returns whether the disk is known to be stale and has not caught up.
+    public boolean isStale() {
+        return isStale;
+    }
+
+    /// Returns why this voter does not take part, other than a divergence or a missing majority.
+    public Optional<Obstacle> obstacle() {
+        if (isStale) {
+            return Optional.of(new Obstacle.Stale(awaitedWitnesses()));
+        }
+        var unconfirmed = statuses.keySet().stream().filter(peer -> !isConfirmedBy(peer)).toList();
+        return unconfirmed.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Obstacle.NotReached(unconfirmed));
+    }
+}

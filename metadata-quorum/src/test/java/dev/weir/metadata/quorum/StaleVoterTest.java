@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.metadata.quorum.peer.VoterStateFile;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Three real voters, one of which runs on a restored or cloned disk (ADR 0024).
+class StaleVoterTest {
+
+    private static final QuorumConfig.Tuning TUNING =
+            QuorumConfigs.tuning(400, new QuorumConfig.Snapshots(20, 1, 3_600_000, 4 << 10));
+
+    @TempDir private Path temporary;
+    private VoterCluster cluster;
+
+    @BeforeEach
+    void startThreeVoters() {
+        cluster = new VoterCluster(temporary, TUNING).startAll(3);
+        cluster.alter("1");
+        awaitEverywhere("1");
+    }
+
+    @AfterEach
+    void stopVoters() {
+        cluster.close();
+    }
+
+    @Test
+    void staleVoterWaitsForVoterWithNewerLogAndThenVotesAgain() throws IOException {
+        var backup = backUpAndRestart(1);
+        cluster.stop(3);
+        cluster.alter("2");
+        cluster.stop(1);
+        cluster.stop(2);
+        restore(backup, 1);
+
+        var stale = cluster.start(1).quorum();
+        var behind = cluster.start(3).quorum();
+        Await.until("the stale disk is recognized", stale::isStale);
+        assertThat(stale.admissionObstacle().orElseThrow()).contains("stale", "node 2");
+        assertThat(behind.leaderHint()).isEmpty();
+
+        // The finding survives a restart.
+        cluster.stop(1);
+        var restarted = cluster.start(1).quorum();
+        assertThat(restarted.isStale()).isTrue();
+
+        cluster.start(2);
+        awaitEverywhere("2");
+        Await.until("the stale voter has recovered", () -> !restarted.isStale());
+        cluster.stop(2);
+        cluster.alter("3");
+        awaitEverywhere("3");
+    }
+
+    /// The leader remembers a match index beyond the end of the restored log.
+    @Test
+    @Tag("long")
+    void restoredFollowerCatchesUpWithIdleLeader() throws IOException {
+        int follower = cluster.leader().quorum().identity().nodeId() % 3 + 1;
+        cluster.stop(follower);
+        var backup = backUp(follower);
+        cluster.start(follower);
+        cluster.alter("2");
+        awaitEverywhere("2");
+        cluster.stop(follower);
+        restore(backup, follower);
+        // A corrupt file must not hide that the disk is stale, or keep the voter from starting.
+        Files.writeString(
+                cluster.directory(follower).resolve("voter-state"), "not a voter's state");
+
+        var restored = cluster.start(follower).quorum();
+
+        awaitEverywhere("2");
+        Await.until("the stale voter has recovered", () -> !restored.isStale());
+    }
+
+    @Test
+    @Tag("long")
+    void votersRestoredFromBackupsOfDifferentAgesElectTheNewest() throws IOException {
+        var first = backUpAndRestart(1);
+        var second = backUpAndRestart(2);
+        cluster.alter("2");
+        awaitEverywhere("2");
+        stopAll();
+        restore(first, 1);
+        restore(second, 2);
+
+        // Node 3 first, because two old copies that do not hear from it cannot know.
+        cluster.start(3);
+        cluster.start(1);
+        cluster.start(2);
+
+        awaitEverywhere("2");
+        cluster.alter("3");
+    }
+
+    @Test
+    void cloneAtAnotherAddressIsNotElected() {
+        var leader = cluster.leader().quorum();
+        int nodeId = leader.identity().nodeId();
+        var original = cluster.config(nodeId);
+        var elsewhere =
+                QuorumConfigs.alone(
+                        backUp(nodeId), nodeId, VoterCluster.freePort(), new SimpleMeterRegistry());
+
+        try (var clone =
+                RunningNode.startWithoutController(
+                        QuorumConfigs.with(
+                                TUNING, QuorumConfigs.with(original.voters(), elsewhere)))) {
+            long term = clone.quorum().status().term();
+            Await.until("it has called", () -> clone.quorum().admissionObstacle().isPresent());
+            cluster.stop(nodeId);
+            cluster.alter("2");
+            cluster.start(nodeId);
+            awaitEverywhere("2");
+
+            assertThat(clone.quorum().status().term()).isEqualTo(term);
+            assertThat(clone.quorum().leaderHint()).isEmpty();
+            assertThat(cluster.running().values()).noneMatch(node -> node.quorum().isStale());
+        }
+    }
+
+    /// Node 3 never saw the later start of node 1, and the new leader has purged the entries at
+    /// which the two histories differ.
+    @Test
+    @Tag("long")
+    void divergenceIsFoundAfterLogIsPurgedAndEndsWhenOneHistoryIsDiscarded() throws IOException {
+        cluster.stop(3);
+        cluster.stop(1);
+        var backup = backUp(1);
+        cluster.start(1);
+        cluster.alter("2");
+        awaitEverywhere("2");
+        stopAll();
+        restore(backup, 1);
+        cluster.start(1);
+        cluster.start(3);
+        for (int i = 300; i <= 400; i++) {
+            cluster.alter(Integer.toString(i));
+        }
+
+        var diverged = cluster.start(2);
+        Await.until("both voters differ", () -> diverged.quorum().divergences().size() == 2);
+        var file = new VoterStateFile(cluster.directory(1));
+        Await.until("node 1 has persisted it", () -> !file.read().divergences().isEmpty());
+        Await.until("it keeps its own history", () -> VoterCluster.shows(diverged, "2"));
+
+        cluster.stop(2);
+        cluster.stop(1);
+        assertThat(cluster.start(1).quorum().divergences()).containsOnlyKeys(2);
+
+        MetadataQuorum.discardLog(cluster.directory(2), 2, "discarded-1", () -> {});
+        cluster.start(2);
+        awaitEverywhere("400");
+        Await.until(
+                "no voter reports a divergence",
+                () ->
+                        cluster.running().values().stream()
+                                .allMatch(node -> node.quorum().divergences().isEmpty()));
+    }
+
+    private Path backUpAndRestart(int nodeId) {
+        cluster.stop(nodeId);
+        var backup = backUp(nodeId);
+        var known = new VoterStateFile(backup).read().starts();
+        var name = cluster.start(nodeId).quorum().identity().peerId();
+        for (int other : cluster.running().keySet()) {
+            var file = new VoterStateFile(cluster.directory(other));
+            Await.until(
+                    "node " + other + " has persisted the new start",
+                    () ->
+                            other == nodeId
+                                    || Optional.ofNullable(file.read().peerStarts().get(name))
+                                            .filter(start -> !known.contains(start))
+                                            .isPresent());
+        }
+        return backup;
+    }
+
+    private Path backUp(int nodeId) {
+        var backup = temporary.resolve("backup-" + nodeId);
+        CopiedDirectory.copy(cluster.directory(nodeId), backup);
+        return backup;
+    }
+
+    private void restore(Path backup, int nodeId) throws IOException {
+        cluster.wipe(nodeId);
+        Files.move(backup, cluster.directory(nodeId));
+    }
+
+    private void stopAll() {
+        for (int nodeId = 1; nodeId <= 3; nodeId++) {
+            cluster.stop(nodeId);
+        }
+    }
+
+    private void awaitEverywhere(String value) {
+        Await.until(
+                "every running voter has change " + value,
+                () ->
+                        cluster.running().values().stream()
+                                .allMatch(node -> VoterCluster.shows(node, value)));
+    }
+}
