@@ -136,6 +136,7 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("cluster", ClusterCommand::new),
                 new Subcommand("broker", BrokerCommand::new),
                 new Subcommand("log", LogCommand::new),
+                new Subcommand("discard-history", DiscardHistoryCommand::new),
                 new Subcommand("migrate", MigrateCommand::new),
                 new Subcommand("bench", BenchCommand::new),
                 new Subcommand("proto", ProtoCommand::new),

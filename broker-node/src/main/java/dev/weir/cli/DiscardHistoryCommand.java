@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.replica.storage.DataDirectory;
+import dev.weir.replica.storage.DiscardedReplicas;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+
+/// `weir discard-history`: resolves diverged metadata logs in favor of the other nodes (ADR 0024).
+@Command(
+        name = "discard-history",
+        mixinStandardHelpOptions = true,
+        description = {
+            "Sets aside a stopped node's metadata log and replicas, so that it takes both from the"
+                    + " other nodes. For a cluster whose metadata logs have diverged.",
+            "Run it on every node whose history is to be given up; 'Metadata logs have diverged' in"
+                    + " docs/runbook.md has the steps. The files move to a subdirectory"
+                    + " discarded-TIME of each directory, and nothing is deleted. Records that no"
+                    + " other node has are no longer served.",
+            "Without --execute it only shows what it would move."
+        },
+        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeList = {
+            "0:The files were listed or moved.",
+            "1:The node is running, or a directory is missing or is another node's.",
+            "2:The command line is wrong."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir discard-history --config weir.properties",
+            "  weir discard-history --config weir.properties --execute"
+        })
+final class DiscardHistoryCommand implements Callable<Integer> {
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT);
+
+    @Option(
+            names = "--config",
+            required = true,
+            paramLabel = "FILE",
+            description = "The node's configuration file.")
+    private Path file = Path.of("");
+
+    @Option(names = "--execute", description = "Move the files.")
+    private boolean isExecuted;
+
+    @Option(
+            names = "--output",
+            paramLabel = "text|json",
+            defaultValue = "text",
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
+    private ClientCommand.Output output = ClientCommand.Output.TEXT;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // set by picocli
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() {
+        var config = BrokerConfig.load(file);
+        var metadata = config.metadataDir();
+        var clusterId =
+                MetadataQuorum.identityOf(metadata)
+                        .orElseThrow(() -> new CommandFailure(metadata + " is not formatted"))
+                        .clusterId();
+        var directories = new ArrayList<>(List.of(config.dataDir()));
+        directories.addAll(config.logDirs());
+        directories.forEach(directory -> requireOwn(directory, clusterId, config.nodeId()));
+        long replicas = directories.stream().mapToLong(DiscardedReplicas::count).sum();
+        var name = DiscardedReplicas.PREFIX + TIME.format(ZonedDateTime.now(ZoneOffset.UTC));
+        if (isExecuted) {
+            MetadataQuorum.discardLog(
+                    metadata,
+                    config.nodeId(),
+                    name,
+                    () ->
+                            DiscardedReplicas.discard(
+                                    directories, metadata, name, clusterId, config.nodeId()));
+        }
+        print(config, directories, replicas, name);
+        return 0;
+    }
+
+    private static void requireOwn(Path directory, UUID clusterId, int nodeId) {
+        if (!Files.isDirectory(directory)) {
+            throw new CommandFailure(directory + " is missing: mount it, and run this again");
+        }
+        var owner = DataDirectory.identityOf(directory).orElse(null);
+        if (owner != null && (owner.nodeId() != nodeId || !owner.clusterId().equals(clusterId))) {
+            throw new CommandFailure(
+                    "%s belongs to node %d of cluster %s: check the configuration file"
+                            .formatted(directory, owner.nodeId(), owner.clusterId()));
+        }
+    }
+
+    private void print(BrokerConfig config, List<Path> directories, long replicas, String name) {
+        var out = spec.commandLine().getOut();
+        if (output == ClientCommand.Output.JSON) {
+            out.println(
+                    Json.object()
+                            .put("nodeId", config.nodeId())
+                            .put("executed", isExecuted)
+                            .put("replicas", replicas)
+                            .put("subdirectory", name));
+        } else {
+            out.printf(
+                    "%s the metadata log and %d replica(s) of node %d to:%n",
+                    isExecuted ? "Moved" : "Would move", replicas, config.nodeId());
+            out.println("  " + config.metadataDir().resolve(name));
+            directories.forEach(directory -> out.println("  " + directory.resolve(name)));
+            out.println(
+                    isExecuted
+                            ? "Start the node. Delete these directories when you no longer need"
+                                    + " them."
+                            : "Nothing was changed. Add --execute to move them.");
+        }
+        out.flush();
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.log.PartitionId;
+import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.RealDisk;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/// Moves everything in a stopped node's data directories into a subdirectory of each, and gives
+/// each directory a new id, so that the cluster treats it as an empty replacement disk (ADR 0024).
+/// Nothing is deleted.
+public final class DiscardedReplicas {
+
+    /// The prefix of the subdirectories' names.
+    public static final String PREFIX = "discarded-";
+
+    private DiscardedReplicas() {}
+
+    /// Returns the number of replicas in a data directory.
+    public static long count(Path directory) {
+        return new RealDisk()
+                .list(directory).stream()
+                        .filter(entry -> PartitionId.ofDirectoryName(name(entry)).isPresent())
+                        .count();
+    }
+
+    /// Moves the contents. Durable on return. After a crash the node refuses to start, and this can
+    /// be repeated.
+    ///
+    /// @param directories the data directories, the main one first
+    /// @param metadata the metadata directory, which stays where it is
+    /// @param name the name of the new subdirectories; begins with [#PREFIX]
+    /// @throws dev.weir.log.LogException a directory is in use or cannot be written
+    public static void discard(
+            List<Path> directories, Path metadata, String name, UUID clusterId, int nodeId) {
+        var disk = new RealDisk();
+        var kept = new ArrayList<>(directories);
+        kept.add(metadata);
+        var locks = new ArrayList<Disk.Lock>();
+        try {
+            directories.forEach(directory -> locks.add(disk.lock(directory)));
+            directories.forEach(directory -> moveContents(disk, directory, name, kept));
+            for (var directory : directories.reversed()) {
+                new DirectoryIdentity(clusterId, nodeId, UUID.randomUUID())
+                        .writeTo(disk, directory);
+            }
+        } finally {
+            locks.forEach(Disk.Lock::close);
+        }
+    }
+
+    private static void moveContents(Disk disk, Path directory, String name, List<Path> kept) {
+        var target = directory.resolve(name);
+        disk.createDirectories(target);
+        var identity = directory.resolve(DirectoryIdentity.FILE);
+        if (disk.exists(identity)) {
+            disk.rename(identity, target.resolve(DirectoryIdentity.FILE));
+            disk.syncDirectory(directory);
+        }
+        for (var entry : disk.list(directory)) {
+            if (!stays(entry, kept)) {
+                disk.rename(entry, target.resolve(name(entry)));
+            }
+        }
+        disk.syncDirectory(target);
+        disk.syncDirectory(directory);
+    }
+
+    private static boolean stays(Path entry, List<Path> kept) {
+        var name = name(entry);
+        var path = entry.toAbsolutePath().normalize();
+        return name.startsWith(PREFIX)
+                || name.startsWith(".")
+                || name.equals("lost+found")
+                || kept.stream().anyMatch(one -> one.toAbsolutePath().normalize().startsWith(path));
+    }
+
+    private static String name(Path entry) {
+        return String.valueOf(entry.getFileName());
+    }
+}
