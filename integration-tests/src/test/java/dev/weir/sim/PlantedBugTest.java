@@ -44,6 +44,7 @@ class PlantedBugTest {
             search.accept(Scenario.CLASSIC, PlantedClassicBugs.QUICK);
             search.accept(Scenario.FORWARDING, PlantedForwardBugs.QUICK);
             search.accept(Scenario.SEARCHES, PlantedSearchBugs.QUICK);
+            search.accept(Scenario.VOTERS, PlantedVoterBugs.QUICK);
             if (IS_ALL) {
                 search.accept(Scenario.CLUSTER, PlantedBugs.RARE);
                 search.accept(Scenario.GROUPS, PlantedGroupBugs.RARE);

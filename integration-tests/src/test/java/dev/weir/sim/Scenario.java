@@ -14,7 +14,10 @@ enum Scenario {
     /// Producers behind a node that forwards: [ForwardSimulation].
     FORWARDING,
     /// Questions and streams that look for a leader: [SearchSimulation].
-    SEARCHES;
+    SEARCHES,
+
+    /// Voters whose disks are restored and cloned: [VoterSimulation].
+    VOTERS;
 
     /// Runs a seed to its end, or to the first violation.
     Outcome run(long seed, boolean isTracing) {
@@ -24,6 +27,7 @@ enum Scenario {
             case CLASSIC -> ClassicSimulation.run(seed, isTracing);
             case FORWARDING -> ForwardSimulation.run(seed, isTracing);
             case SEARCHES -> SearchSimulation.run(seed, isTracing);
+            case VOTERS -> VoterSimulation.run(seed, isTracing);
         };
     }
 
@@ -35,6 +39,7 @@ enum Scenario {
             case CLASSIC -> new ClassicCounters();
             case FORWARDING -> new ForwardCounters();
             case SEARCHES -> new SearchCounters();
+            case VOTERS -> new VoterCounters();
         };
     }
 
@@ -42,7 +47,8 @@ enum Scenario {
     String command(long seed) {
         return switch (this) {
             case CLUSTER -> "./weir-sim " + seed;
-            case GROUPS, CLASSIC, FORWARDING, SEARCHES -> "./weir-sim " + argument() + " " + seed;
+            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS ->
+                    "./weir-sim " + argument() + " " + seed;
         };
     }
 

@@ -49,6 +49,12 @@ class SimulatorTest {
         holdsInEverySeed(Scenario.SEARCHES, 100);
     }
 
+    @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void restoredAndClonedVotersLoseNothingInEverySeed() {
+        holdsInEverySeed(Scenario.VOTERS, 100);
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 201, 800", "GROUPS, 201, 800", "CLASSIC, 201, 300"})

@@ -1,0 +1,451 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// One seed of three or five voters whose disks are restored from backups and cloned, among
+/// crashes, pauses and network partitions (ADR 0024).
+///
+/// In most seeds a disk is restored only if every other voter knows a later start, and nothing may
+/// be lost. In the others any backup is restored at any time. The history may then fork, but no
+/// voter may lose or mix what it has, and the fork must be reported. The invariants are:
+/// - `LOST`: every leader has every committed entry, and no index is committed twice.
+/// - `VOTE`: a term has one leader, and each of three voters votes for one candidate in it.
+/// - `CLONE`: a copy at another address is never elected.
+/// - `FALSE`: no voter is found stale or diverged without a cause.
+/// - `MIXED`: a follower's committed entries stay, and its log is a copy of its leader's.
+/// - `SILENT`: voters whose committed entries differ both report it.
+/// - `STUCK`: once the faults end and an operator has chosen a history, all voters agree and none
+///   is stale.
+final class VoterSimulation {
+
+    private static final long FAULTS_END_MS = 25_000;
+    private static final long SETTLE_MS = 12_000;
+
+    /// One voter's host.
+    private static final class Host {
+        final String name;
+        final List<RaftDisk> backups = new ArrayList<>();
+        RaftDisk disk = new RaftDisk();
+        @Nullable RaftVoter process;
+        long isolatedUntilMs;
+        long pausedUntilMs;
+        boolean wasRestored;
+
+        /// Whether the disk was restored and has not recovered since.
+        boolean isBehindBackup;
+
+        Host(String name) {
+            this.name = name;
+        }
+    }
+
+    private final Engine engine;
+    private final VoterCounters tally = new VoterCounters();
+    private final SortedMap<String, Host> hosts = new TreeMap<>();
+    private final SortedMap<String, String> addresses = new TreeMap<>();
+    private final Map<String, Long> cutUntilMs = new HashMap<>();
+    private final List<RaftDisk.Entry> committed = new ArrayList<>();
+    private final Map<String, String> votes = new HashMap<>();
+    private final Set<Long> ledTerms = new HashSet<>();
+    private final boolean mayFork;
+    private final int leaderTimeoutMs;
+    private @Nullable RaftVoter clone;
+    private boolean isWriting = true;
+    private int lastEntryId;
+
+    /// Runs a seed to its end, or to the first violation.
+    static Outcome run(long seed, boolean isTracing) {
+        return new VoterSimulation(seed, isTracing).run(seed);
+    }
+
+    private VoterSimulation(long seed, boolean isTracing) {
+        engine = new Engine(seed, isTracing);
+        mayFork = engine.below(3) == 0;
+        leaderTimeoutMs = engine.pick(800, 5_000);
+        for (int id = engine.pick(3, 3, 5); id > 0; id--) {
+            hosts.put("n" + id, new Host("n" + id));
+            addresses.put("n" + id, "host" + id);
+        }
+    }
+
+    private Outcome run(long seed) {
+        Violation violation = null;
+        try {
+            hosts.values().forEach(this::start);
+            engine.at(500, "fault", this::fault);
+            runFor(FAULTS_END_MS + SETTLE_MS);
+            chooseHistory();
+            isWriting = false;
+            runFor(SETTLE_MS);
+            checkAgreement();
+        } catch (Violation e) {
+            violation = e;
+        } catch (RuntimeException | Error e) {
+            violation = new Violation("BROKEN", e.toString(), e);
+        }
+        var trace = new ArrayList<String>();
+        engine.traceTail().forEach(trace::add);
+        var plan = hosts.size() + " voters" + (mayFork ? ", any backup" : "");
+        return new Outcome(
+                seed,
+                violation,
+                engine.nowMs(),
+                engine.events(),
+                engine.hash(),
+                tally,
+                plan,
+                trace);
+    }
+
+    private void runFor(long ms) {
+        long endMs = engine.nowMs() + ms;
+        while (engine.step(endMs)) {
+            // Every event is checked where it happens.
+        }
+    }
+
+    private void fault() {
+        if (engine.nowMs() > FAULTS_END_MS) {
+            return;
+        }
+        engine.at(engine.below(1_200), "fault", this::fault);
+        var host = anyHost();
+        int forMs = engine.pick(50, 700, 2_000, 4_000);
+        switch (engine.below(9)) {
+            case 0 -> host.isolatedUntilMs = engine.nowMs() + forMs;
+            case 1 -> cut(host.name, anyHost().name, forMs);
+            case 2 -> host.pausedUntilMs = engine.nowMs() + forMs;
+            case 3, 4 -> {
+                host.backups.add(host.disk.copy());
+                stopFor(host, forMs);
+            }
+            case 5 -> startClone(host);
+            case 6 -> rollBackWhileAbsent(host, anyHost());
+            default -> restore(host);
+        }
+    }
+
+    private Host anyHost() {
+        return List.copyOf(hosts.values()).get(engine.below(hosts.size()));
+    }
+
+    private void start(Host host) {
+        if (host.process == null) {
+            engine.trace(host.name + " starts");
+            host.process = new RaftVoter(this, host.name, host.disk);
+        }
+    }
+
+    private void stopFor(Host host, int ms) {
+        if (host.process != null) {
+            engine.trace(host.name + " stops");
+            host.process.stop();
+            host.process = null;
+        }
+        engine.at(ms, "start", () -> start(host));
+    }
+
+    private void startClone(Host host) {
+        if (clone != null) {
+            clone.stop();
+        }
+        tally.clones++;
+        engine.trace("a clone of " + host.name + " starts");
+        clone = new RaftVoter(this, host.name, host.disk.copy());
+    }
+
+    /// One voter is absent while the others go on. Then a voter loses what it did in that time, and
+    /// only the absent one is there to form a majority with it.
+    private void rollBackWhileAbsent(Host host, Host absent) {
+        var backup = host.disk.copy();
+        if (!mayFork) {
+            stopFor(host, 50);
+        }
+        int absentMs = engine.pick(1_000, 2_500);
+        engine.at(500, "absent", () -> absent.pausedUntilMs = engine.nowMs() + absentMs);
+        engine.at(
+                500 + absentMs,
+                "roll back",
+                () -> {
+                    restore(host, backup);
+                    for (var other : hosts.values()) {
+                        if (!other.equals(host) && !other.equals(absent) && engine.below(4) > 0) {
+                            var cutOff =
+                                    engine.below(2) == 0 ? List.of(host, absent) : List.of(absent);
+                            cutOff.forEach(one -> cut(one.name, other.name, 3_000));
+                        }
+                    }
+                });
+    }
+
+    private void cut(String one, String other, int forMs) {
+        cutUntilMs.put(link(one, other), engine.nowMs() + forMs);
+    }
+
+    private void restore(Host host) {
+        if (!host.backups.isEmpty()) {
+            restore(host, host.backups.get(engine.below(host.backups.size())));
+        }
+    }
+
+    private void restore(Host host, RaftDisk backup) {
+        boolean isRecognizable = isRecognizable(host, backup);
+        long behind = hosts.values().stream().filter(other -> other.isBehindBackup).count();
+        if (!mayFork && (!isRecognizable || behind >= hosts.size() - majority())) {
+            return;
+        }
+        tally.restores++;
+        tally.undetectableRestores += isRecognizable ? 0 : 1;
+        stopFor(host, engine.pick(100, 300, 1_500));
+        engine.trace(host.name + " is restored to " + backup.last() + ", term " + backup.term);
+        host.disk = backup.copy();
+        host.wasRestored = true;
+        host.isBehindBackup = true;
+        if (engine.below(4) == 0) {
+            stopFor(anyHost(), engine.pick(2_000, 4_000));
+        }
+        engine.at(500, "recovered?", () -> awaitRecovery(host));
+    }
+
+    private boolean isRecognizable(Host host, RaftDisk backup) {
+        return hosts.values().stream()
+                .filter(other -> !other.equals(host))
+                .map(other -> other.disk.state.peerStarts().get(host.name))
+                .allMatch(start -> start != null && !backup.state.starts().contains(start));
+    }
+
+    private void awaitRecovery(Host host) {
+        var process = host.process;
+        if (process != null
+                && process.admission.peers().keySet().stream()
+                        .allMatch(process.admission::isSettledWith)) {
+            host.isBehindBackup = false;
+        } else {
+            engine.at(200, "recovered?", () -> awaitRecovery(host));
+        }
+    }
+
+    /// Follows the runbook: keeps one voter's history and discards that of every other voter.
+    private void chooseHistory() {
+        boolean isReported = false;
+        for (var host : hosts.values()) {
+            for (var other : hosts.values()) {
+                boolean reports = process(host.name).admission.divergence(other.name).isPresent();
+                isReported |= reports;
+                if (!reports && host.disk.contradicts(other.disk) && isInContact(host, other)) {
+                    throw new Violation("SILENT", host.name + " differs from " + other.name);
+                }
+            }
+        }
+        if (!isReported) {
+            return;
+        }
+        tally.discards++;
+        var kept = anyHost();
+        engine.trace("the history of " + kept.name + " is kept");
+        for (var host : hosts.values()) {
+            stopFor(host, 100 + engine.below(2_000));
+            if (!host.equals(kept)) {
+                var state = host.disk.state.withoutLog();
+                host.disk = new RaftDisk();
+                host.disk.state = state;
+                host.wasRestored = true;
+            }
+        }
+    }
+
+    /// Followers of different leaders have no reason to call each other. Their leaders do.
+    private boolean isInContact(Host host, Host other) {
+        return process(host.name).isLeader() || process(other.name).isLeader();
+    }
+
+    private void checkAgreement() {
+        var first = hosts.firstEntry().getValue().disk;
+        for (var host : hosts.values()) {
+            var disk = host.disk;
+            if (disk.state.isStale()
+                    || !disk.state.divergences().isEmpty()
+                    || !disk.log.equals(first.log)
+                    || disk.commitIndex != disk.log.size() - 1) {
+                throw new Violation(
+                        "STUCK", host.name + " is at " + disk.last() + " with " + disk.state);
+            }
+        }
+    }
+
+    Engine engine() {
+        return engine;
+    }
+
+    VoterCounters tally() {
+        return tally;
+    }
+
+    SortedMap<String, String> addresses() {
+        return addresses;
+    }
+
+    int majority() {
+        return hosts.size() / 2 + 1;
+    }
+
+    /// Returns how long a leader stays one without responses from a majority.
+    int leaderTimeoutMs() {
+        return leaderTimeoutMs;
+    }
+
+    boolean isWriting() {
+        return isWriting;
+    }
+
+    int nextEntryId() {
+        return ++lastEntryId;
+    }
+
+    private Host host(String name) {
+        return Objects.requireNonNull(hosts.get(name));
+    }
+
+    /// Returns the process at a voter's address, which must be running.
+    RaftVoter process(String name) {
+        return Objects.requireNonNull(host(name).process);
+    }
+
+    boolean isPaused(String name) {
+        return host(name).pausedUntilMs > engine.nowMs();
+    }
+
+    private static String link(String one, String other) {
+        return one.compareTo(other) < 0 ? one + other : other + one;
+    }
+
+    private boolean isConnected(RaftVoter process) {
+        return process.isUp()
+                && (process.equals(clone)
+                        || (host(process.name).isolatedUntilMs <= engine.nowMs()
+                                && !isPaused(process.name)));
+    }
+
+    private boolean isLinked(RaftVoter one, RaftVoter other) {
+        return isConnected(one)
+                && isConnected(other)
+                && cutUntilMs.getOrDefault(link(one.name, other.name), 0L) <= engine.nowMs();
+    }
+
+    /// Returns whether a process can reach the one at a voter's address.
+    boolean reaches(RaftVoter from, String name) {
+        var target = host(name).process;
+        return target != null && isLinked(from, target);
+    }
+
+    /// Sends a request to the process at a voter's address.
+    void send(RaftVoter from, String name, Consumer<RaftVoter> request) {
+        var target = host(name).process;
+        if (target != null) {
+            reply(from, target, () -> request.accept(target));
+        }
+    }
+
+    /// Delivers a message over an existing connection, unless that breaks first.
+    void reply(RaftVoter from, RaftVoter to, Runnable message) {
+        engine.at(
+                1 + engine.below(30),
+                "message",
+                () -> {
+                    if (isLinked(from, to)) {
+                        message.run();
+                    }
+                });
+    }
+
+    void onStale(RaftVoter voter) {
+        engine.trace(voter.name + " is stale");
+        if (voter.equals(clone)) {
+            return;
+        }
+        tally.staleDisksFound++;
+        if (!host(voter.name).wasRestored) {
+            throw new Violation("FALSE", voter.name + " was found stale");
+        }
+    }
+
+    void onDivergence(RaftVoter voter, String peer) {
+        tally.divergences++;
+        if (!mayFork) {
+            throw new Violation("FALSE", voter.name + " was found to differ from " + peer);
+        }
+    }
+
+    void onVote(RaftVoter voter, RaftVoter candidate) {
+        engine.trace(voter.name + " votes for " + candidate.name + " in term " + voter.disk.term);
+        if (mayFork || voter.equals(candidate)) {
+            return;
+        }
+        if (engine.nowMs() < FAULTS_END_MS && engine.below(4) == 0) {
+            // The vote is lost with the disk, and another candidate may ask in the same term.
+            engine.at(0, "forget vote", () -> restore(host(voter.name)));
+            hosts.keySet().stream()
+                    .filter(other -> !other.equals(voter.name))
+                    .forEach(other -> cut(other, candidate.name, 2_000));
+        }
+        var earlier = votes.put(voter.name + " " + voter.disk.term, candidate.name);
+        // Of five voters, the candidate may be the one that a stale voter did not hear.
+        if (hosts.size() == 3 && earlier != null && !earlier.equals(candidate.name)) {
+            throw new Violation("VOTE", voter.name + " voted twice in term " + voter.disk.term);
+        }
+    }
+
+    void onElected(RaftVoter leader) {
+        tally.elections++;
+        engine.trace(leader.name + " leads term " + leader.disk.term + " " + leader.disk.last());
+        if (leader.equals(clone)) {
+            throw new Violation("CLONE", "a clone of " + leader.name + " was elected");
+        }
+        if (!mayFork && !ledTerms.add(leader.disk.term)) {
+            throw new Violation("VOTE", "term " + leader.disk.term + " has a second leader");
+        }
+        if (!mayFork && !committed.isEmpty() && committed.getLast().term() <= leader.disk.term) {
+            if (!leader.disk.log.contains(committed.getLast())) {
+                throw new Violation("LOST", leader.name + " lacks " + committed.getLast());
+            }
+        }
+    }
+
+    void onCommitted(RaftVoter leader) {
+        tally.commits++;
+        if (mayFork) {
+            return;
+        }
+        var log = leader.disk.log.subList(0, leader.disk.commitIndex + 1);
+        int common = Math.min(log.size(), committed.size());
+        if (common > 0 && !log.get(common - 1).equals(committed.get(common - 1))) {
+            throw new Violation(
+                    "LOST", leader.name + " committed index " + (common - 1) + " again");
+        }
+        committed.addAll(log.subList(common, log.size()));
+    }
+
+    void onTruncation(RaftVoter follower, int fromIndex) {
+        if (fromIndex <= follower.disk.commitIndex) {
+            throw new Violation("MIXED", follower.name + " drops committed index " + fromIndex);
+        }
+    }
+
+    void onAppended(RaftVoter follower, List<RaftDisk.Entry> leaderLog) {
+        if (!follower.disk.log.subList(0, leaderLog.size()).equals(leaderLog)) {
+            throw new Violation("MIXED", follower.name + " has entries of two histories");
+        }
+    }
+}
