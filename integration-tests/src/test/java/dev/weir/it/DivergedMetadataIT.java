@@ -36,6 +36,7 @@ import java.util.stream.Stream;
 /// Node 1 loses everything that it wrote while node 3 was down, as a disk does that ignores
 /// flushes. Nodes 1 and 3 then form a majority and start a second history, and node 2 returns with
 /// the first. The tests follow "Metadata logs have diverged" in docs/runbook.md.
+@Tag("faults")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class DivergedMetadataIT {
 
@@ -46,6 +47,7 @@ class DivergedMetadataIT {
     private Cluster cluster;
 
     @BeforeEach
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void forkTheHistory(@TempDir Path directory) throws IOException {
         cluster = Cluster.start(directory, 3);
         var first = cluster.node(1);
@@ -90,7 +92,6 @@ class DivergedMetadataIT {
     }
 
     @Test
-    @Tag("long")
     void discardingTheMajorityRecoversAcknowledgedRecords() {
         assertThat(discard(1).err()).contains("in use");
         cluster.nodes().forEach(ClusterNode::kill);
@@ -108,7 +109,6 @@ class DivergedMetadataIT {
     }
 
     @Test
-    @Tag("faults")
     void discardingTheMinorityKeepsWhatTheMajorityServes() {
         cluster.node(2).kill();
         assertThat(health()).contains("have diverged");

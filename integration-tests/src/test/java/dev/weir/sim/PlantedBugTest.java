@@ -49,6 +49,7 @@ class PlantedBugTest {
                 search.accept(Scenario.CLUSTER, PlantedBugs.RARE);
                 search.accept(Scenario.GROUPS, PlantedGroupBugs.RARE);
                 search.accept(Scenario.FORWARDING, PlantedForwardBugs.RARE);
+                search.accept(Scenario.VOTERS, PlantedVoterBugs.RARE);
             }
         }
 

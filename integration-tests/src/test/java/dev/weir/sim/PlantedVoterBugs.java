@@ -42,16 +42,6 @@ final class PlantedVoterBugs {
                             "floor -> request.last().isAtLeast(floor.last())",
                             "floor -> true"),
                     inAdmission(
-                            "a stale voter recovers before it has caught up",
-                            "LOST VOTE FALSE STUCK",
-                            "floor -> raft.last().isAtLeast(floor.last())",
-                            "floor -> true"),
-                    inAdmission(
-                            "a stale voter votes again in a term that it has forgotten",
-                            "LOST VOTE FALSE STUCK",
-                            "request.isPreVote() || request.term() > floor.term()",
-                            "true"),
-                    inAdmission(
                             "a stale voter follows the leader of an earlier term",
                             "LOST VOTE FALSE STUCK",
                             "floor -> term >= floor.term()",
@@ -61,12 +51,26 @@ final class PlantedVoterBugs {
                             "a diverged voter follows the leader",
                             "MIXED",
                             "return !isDiverged(leader) && floor()",
-                            "return floor()"),
+                            "return floor()"));
+
+    /// Seen only after dozens of seeds.
+    static final List<Plant> RARE =
+            List.of(
+                    inAdmission(
+                            "a stale voter recovers before it has caught up",
+                            "LOST VOTE FALSE STUCK",
+                            "floor -> raft.last().isAtLeast(floor.last())",
+                            "floor -> true"),
+                    inAdmission(
+                            "a stale voter votes again in a term that it has forgotten",
+                            "LOST VOTE FALSE STUCK",
+                            "request.isPreVote() || request.term() > floor.term()",
+                            "true"),
                     inComparison(
-                            "a term that was used twice is not noticed",
-                            "MIXED",
-                            "isTermReused(sample) || ",
-                            ""),
+                            "entries of the same term are taken to be equal",
+                            "MIXED SILENT",
+                            "!sample.own().equals(sample.other())",
+                            "!isTermReused(sample)"),
                     inComparison(
                             "a leader may lack a committed entry",
                             "MIXED",

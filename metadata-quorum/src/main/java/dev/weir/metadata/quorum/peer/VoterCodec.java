@@ -147,13 +147,15 @@ final class VoterCodec {
         return VoterDivergence.newBuilder()
                 .setPeerStart(divergence.peerStart().toString())
                 .setDescription(divergence.description())
-.setOwn(divergence.isOwn())
+                .setOwn(divergence.isOwn())
                 .build();
     }
 
     private static Divergence decode(VoterDivergence divergence) {
         return new Divergence(
-                UUID.fromString(divergence.getPeerStart()), divergence.getDescription(), divergence.getOwn());
+                UUID.fromString(divergence.getPeerStart()),
+                divergence.getDescription(),
+                divergence.getOwn());
     }
 
     private static List<String> texts(List<UUID> ids) {

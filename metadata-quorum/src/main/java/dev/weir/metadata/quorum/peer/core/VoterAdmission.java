@@ -137,7 +137,8 @@ public final class VoterAdmission {
         }
     }
 
-    /// Often only one of the two voters can see the contradiction, so each keeps the other's finding.
+    /// Often only one of the two voters can see the contradiction, so each keeps the other's
+    /// finding.
     private void updateDivergence(
             String peer,
             PeerStatus status,
