@@ -4,7 +4,6 @@ package dev.weir.cli;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
-import dev.weir.replica.storage.DiscardedReplicas;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

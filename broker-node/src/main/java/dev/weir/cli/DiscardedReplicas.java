@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.replica.storage;
+package dev.weir.cli;
 
 import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
@@ -14,15 +14,15 @@ import java.util.UUID;
 /// Moves everything in a stopped node's data directories into a subdirectory of each, and gives
 /// each directory a new id, so that the cluster treats it as an empty replacement disk (ADR 0024).
 /// Nothing is deleted.
-public final class DiscardedReplicas {
+final class DiscardedReplicas {
 
     /// The prefix of the subdirectories' names.
-    public static final String PREFIX = "discarded-";
+    static final String PREFIX = "discarded-";
 
     private DiscardedReplicas() {}
 
     /// Returns the number of replicas in a data directory.
-    public static long count(Path directory) {
+    static long count(Path directory) {
         return new RealDisk()
                 .list(directory).stream()
                         .filter(entry -> PartitionId.ofDirectoryName(name(entry)).isPresent())
@@ -36,7 +36,7 @@ public final class DiscardedReplicas {
     /// @param metadata the metadata directory, which stays where it is
     /// @param name the name of the new subdirectories; begins with [#PREFIX]
     /// @throws dev.weir.log.LogException a directory is in use or cannot be written
-    public static void discard(
+    static void discard(
             List<Path> directories, Path metadata, String name, UUID clusterId, int nodeId) {
         var disk = new RealDisk();
         var kept = new ArrayList<>(directories);
