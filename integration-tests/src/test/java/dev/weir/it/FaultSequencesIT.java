@@ -89,7 +89,7 @@ class FaultSequencesIT {
 
     /// The controller hears all nodes, so no node is fenced, but two of them cannot replicate.
     @Test
-    void healthIsNotGreenWhileACutBetweenTwoFollowersOfTheControllerStopsWrites() {
+    void cutThatTheControllerCannotSeeLosesNothing() {
         var controller = storm.controller();
         apply(StormFault.of(Kind.CUT_LINK, next(controller), next(next(controller))), LONG);
         storm.finish();

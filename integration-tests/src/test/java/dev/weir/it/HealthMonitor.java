@@ -8,6 +8,7 @@ import dev.weir.api.v1.ExplainClusterRequest;
 import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.HealthStatus;
 import dev.weir.api.v1.NewRecord;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReadRequest;
@@ -72,8 +73,9 @@ final class HealthMonitor implements AutoCloseable {
         }
     }
 
-    static boolean isGreen(ExplainClusterResponse response) {
-        return response.getFindingsCount() == 0;
+    /// Whether `weir cluster health` would exit with 0, with or without `--wait`.
+    private static boolean isGreen(ExplainClusterResponse response) {
+        return response.getStatus() == HealthStatus.HEALTH_STATUS_HEALTHY || response.getReady();
     }
 
     private void monitor(String address) {

@@ -3,6 +3,7 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.HealthStatus;
 import dev.weir.client.ClientException;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.NewTopic;
@@ -247,7 +248,7 @@ final class Storm implements AutoCloseable {
                     () -> {
                         var response = client.admin().explainCluster();
                         last[0] = response;
-                        return HealthMonitor.isGreen(response);
+                        return response.getStatus() == HealthStatus.HEALTH_STATUS_HEALTHY;
                     });
         } catch (AssertionError e) {
             throw new AssertionError(e.getMessage() + "; the last health was " + last[0], e);
