@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Clients that write and read all partitions of a topic while a test injects faults. [#finish]
 /// checks their [History], and that the [HealthMonitor] saw no green health during an outage.
@@ -337,6 +338,15 @@ final class Load implements AutoCloseable {
         monitor.close();
         clients.forEach(LoadClient::close);
         ownClient.close();
+        // After a failed test, Kafka's clients would keep connecting to addresses that are gone.
+        var threads = Stream.of(producers, readers, members).flatMap(List::stream).toList();
+        Await.until(
+                "the clients stop",
+                pace.timeout,
+                () -> {
+                    threads.forEach(Thread::interrupt);
+                    return threads.stream().noneMatch(Thread::isAlive);
+                });
         if (!isStopped) {
             assertThat(monitor.violations()).as("green health during an outage").isEmpty();
         }

@@ -14,9 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/// Shows with a real node that the [HealthMonitor] can fail a test.
+/// Tests [Load] itself against a real node.
 @Tag("faults")
-class HealthMonitorIT {
+class LoadIT {
 
     @Test
     void loadFailsIfHealthStaysGreenWhileAllWritesAreRejected(@TempDir Path directory) {
@@ -41,6 +41,26 @@ class HealthMonitorIT {
                     .isInstanceOf(AssertionError.class)
                     .hasMessageContaining("health is green although every WRITE of partition 0")
                     .satisfies(failure -> System.out.println("expected: " + failure.getMessage()));
+        }
+    }
+
+    @Test
+    void closeStopsKafkaClientsThatCannotReachTheCluster(@TempDir Path directory) {
+        try (var cluster = Cluster.start(directory, 1);
+                var client = cluster.connect()) {
+            client.admin().createTopic(new NewTopic("orders", 1, 1, Map.of()), false);
+            var kafka = KafkaLoadClient.of(cluster.bootstrap()).with("client.id", "abandoned");
+            try (var load = new Load("orders", 1, cluster.connection(), Load.Pace.DEFAULT)) {
+                load.addProducer(kafka);
+                load.awaitMore(10);
+                cluster.node(1).kill();
+            }
+
+            Await.until(
+                    "the producer's network thread ends",
+                    () ->
+                            Thread.getAllStackTraces().keySet().stream()
+                                    .noneMatch(thread -> thread.getName().endsWith("abandoned")));
         }
     }
 }
