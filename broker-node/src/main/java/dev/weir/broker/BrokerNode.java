@@ -35,6 +35,7 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.problem.NodeProblems;
+import dev.weir.broker.problem.RejectedRegistrations;
 import dev.weir.broker.replication.LateLinks;
 import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.Authorizer;
@@ -102,6 +103,7 @@ public final class BrokerNode implements AutoCloseable {
     private @Nullable NodeServices services;
     private @Nullable ClusterMembership membership;
     private @Nullable PartitionRegistry partitions;
+    private volatile boolean hasStartFailed;
 
     private BrokerNode(BrokerConfig config, HaltCallback halt) {
         this.config = config;
@@ -143,6 +145,7 @@ public final class BrokerNode implements AutoCloseable {
             BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
         BrokerNode node = null;
         try {
+            StartErrors.requireWritable(config.dataDir());
             DuplicateMarker.requireAbsent(config.dataDir());
             LoopbackCheck.run(config);
             node = new BrokerNode(Settings.identified(config), halt);
@@ -311,6 +314,15 @@ public final class BrokerNode implements AutoCloseable {
                         Settings.endpoint(config.internalAdvertisedAddress()),
                         metadata.channels()::open);
         metadata.identifyWith(identity);
+        problems.addSource(
+                () ->
+                        metadata.lastRejection()
+                                .flatMap(
+                                        last ->
+                                                RejectedRegistrations.problem(
+                                                        last,
+                                                        metadata.source().image(),
+                                                        System.nanoTime())));
         return identity.bindService();
     }
 
@@ -492,6 +504,7 @@ public final class BrokerNode implements AutoCloseable {
         try {
             required(membership).live().join();
         } catch (CompletionException | CancellationException e) {
+            hasStartFailed = state.stage() != NodeState.Stage.STOPPING;
             var cause = e.getCause() instanceof RuntimeException known ? known : e;
             if (cause instanceof RegistrationException rejected && rejected.isDuplicate()) {
                 cause = DuplicateMarker.write(config.dataDir(), rejected);
@@ -499,6 +512,11 @@ public final class BrokerNode implements AutoCloseable {
             close();
             throw StartErrors.explain(cause);
         }
+    }
+
+    /// Whether [#awaitReady] failed for a reason other than a call of [#close]. Thread-safe.
+    public boolean hasStartFailed() {
+        return hasStartFailed;
     }
 
     /// Other nodes take over what this one leads, while its streams are still up.

@@ -5,6 +5,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.metadata.controller.IdentityProbe;
+import dev.weir.metadata.controller.Rejection;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
 
@@ -26,7 +27,7 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
     /// What other nodes may call.
     List<ServerServiceDefinition> services();
 
-    /// What a starting node waits for, in one line.
+    /// What a starting node waits for, in one line. May block for seconds.
     String describe();
 
     /// Lets a controller on a node that does not get done with its work make way for another one.
@@ -50,6 +51,11 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
     /// Returns whether this process has already logged that its disk is an older copy.
     default boolean hasLoggedOlderCopy() {
         return false;
+    }
+
+    /// Returns the registration that this node's controller last rejected as a duplicate.
+    default Optional<Rejection> lastRejection() {
+        return Optional.empty();
     }
 
     /// Hands over what only this node does for the others, while they still reach it.

@@ -5,10 +5,14 @@ import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.log.LogException;
+import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.disk.FilePermissions;
+import dev.weir.metadata.ListenErrors;
 import dev.weir.metadata.MetadataException;
 import dev.weir.replica.storage.StorageException;
 
-import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+import java.util.List;
 
 /// Words for what can go wrong at a start.
 final class StartErrors {
@@ -17,6 +21,10 @@ final class StartErrors {
 
     /// The one line that an operator gets. What is not expected here stays what it is.
     static RuntimeException explain(RuntimeException failure) {
+        var denied = FilePermissions.explain(failure);
+        if (denied.isPresent() && !(failure instanceof BrokerStartException)) {
+            return new BrokerStartException(denied.get(), failure);
+        }
         return switch (failure) {
             case BrokerStartException known -> known;
             case LogException.DirectoryLockedException locked ->
@@ -51,30 +59,31 @@ final class StartErrors {
         };
     }
 
+    /// Fails if another user, typically root, has run a node on the directory. That user's new
+    /// partitions would otherwise be found only after registration, and fail the whole directory.
+    static void requireWritable(Path dataDir) {
+        for (var path : List.of(dataDir, dataDir.resolve(RunningMarker.FILE))) {
+            FilePermissions.explainIfForeign(path)
+                    .ifPresent(
+                            message -> {
+                                throw new BrokerStartException(message, null);
+                            });
+        }
+    }
+
     /// @param key of the configuration
-    static BrokerStartException cannotListen(
-            String key, @Nullable HostPort address, Exception cause) {
+    static BrokerStartException cannotListen(String key, HostPort address, Exception cause) {
         return new BrokerStartException(
                 "cannot listen on "
                         + address
                         + " ("
                         + key
                         + "): "
-                        + rootMessage(cause)
-                        + ": stop what uses the port, or choose another one",
+                        + ListenErrors.describe(address.host(), cause),
                 cause);
     }
 
     private static BrokerStartException as(RuntimeException e) {
         return new BrokerStartException(String.valueOf(e.getMessage()), e);
-    }
-
-    private static String rootMessage(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        // The transport names the system call and its number first, which say nothing more.
-        return String.valueOf(root.getMessage()).replaceFirst("^bind\\(.*\\) failed.*?: ", "");
     }
 }

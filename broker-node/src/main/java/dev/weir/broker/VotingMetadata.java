@@ -17,6 +17,7 @@ import dev.weir.broker.problem.core.Severity;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.IdentityProbe;
+import dev.weir.metadata.controller.Rejection;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterGate;
 import dev.weir.metadata.watch.Subscription;
@@ -136,6 +137,11 @@ final class VotingMetadata implements NodeMetadata {
     @Override
     public boolean hasLoggedOlderCopy() {
         return quorum.hasLoggedOlderCopy();
+    }
+
+    @Override
+    public Optional<Rejection> lastRejection() {
+        return quorum.lastRejection();
     }
 
     @Override

@@ -110,7 +110,6 @@ final class DevCommand implements Callable<Integer> {
                 .addShutdownHook(
                         new Thread(() -> stop(cluster, isTemporary ? home : null), "stop"));
         cluster.start(START);
-        isReady = true;
         var err = spec.commandLine().getErr();
         for (var id : cluster.ids()) {
             reportEnd(id, cluster.node(id), err);
@@ -146,6 +145,7 @@ final class DevCommand implements Callable<Integer> {
                                 "nodes",
                                 cluster.ids().stream().map(id -> describe(cluster, id)).toList());
         var out = spec.commandLine().getOut();
+        isReady = true;
         out.println(line);
         out.flush();
     }
@@ -180,12 +180,19 @@ final class DevCommand implements Callable<Integer> {
     /// Runs while the process ends. The exit code of a stop that worked is 0.
     private void stop(LocalCluster cluster, @Nullable Path temporary) {
         isStopping = true;
+        var running = cluster.ids().stream().filter(cluster::isRunning).toList();
         cluster.stopAll();
+        var failed = running.stream().filter(id -> cluster.node(id).hasFailed()).toList();
+        var err = spec.commandLine().getErr();
+        for (var id : isReady ? failed : List.<Integer>of()) {
+            err.printf("error: node %d failed to stop: %s%n", id, cluster.node(id).lastLogLine());
+        }
+        err.flush();
         if (temporary != null) {
             DevDirectory.delete(temporary);
         }
         if (isReady) {
-            Logging.flushAndHalt(0);
+            Logging.flushAndHalt(failed.isEmpty() ? 0 : 1);
         }
     }
 }

@@ -54,7 +54,7 @@ final class Failures {
         return CommandLine.ExitCode.USAGE;
     }
 
-    static int onFailure(Exception e, PrintWriter err) {
+    static int onFailure(Throwable e, PrintWriter err) {
         if (isBrokenPipe(e)) {
             return BROKEN_PIPE;
         }

@@ -142,6 +142,11 @@ final class LocalCluster {
         return List.copyOf(configs.keySet());
     }
 
+    boolean isRunning(int id) {
+        var node = nodes.get(id);
+        return node != null && node.isAlive();
+    }
+
     NodeProcess node(int id) {
         return Objects.requireNonNull(nodes.get(id), "node " + id);
     }

@@ -126,6 +126,11 @@ final class NodeProcess {
         return process.isAlive();
     }
 
+    /// Whether the process has exited with an error code of its own, rather than by a signal.
+    boolean hasFailed() {
+        return !process.isAlive() && process.exitValue() > 0 && process.exitValue() < 128;
+    }
+
     /// Completes with the exit code when the process ends.
     CompletableFuture<Integer> onExit() {
         return process.onExit().thenApply(Process::exitValue);

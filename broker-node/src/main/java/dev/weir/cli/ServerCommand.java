@@ -47,8 +47,11 @@ final class ServerCommand implements Callable<Integer> {
             description = "docs/configuration.md lists the keys.")
     private Path file = Path.of("");
 
-    /// What the process ends with: another one where it ends by itself.
+    /// The exit code that the shutdown hook uses. It is 0 only while a signal is the one thing that
+    /// can have started the shutdown.
     private static volatile int exitCode;
+
+    private static volatile boolean isStopping;
 
     /// Between two looks whether the parent lives.
     private static final long LOOK_MS = 200;
@@ -101,16 +104,24 @@ final class ServerCommand implements Callable<Integer> {
         var node = BrokerNode.launch(config);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));
         node.problems().addSource(ServerCommand::logOutputProblem);
-        endWithParent();
-        node.awaitReady();
-        preloading.join();
-        out.println(
-                Json.object()
-                        .put("ready", true)
-                        .put("id", config.nodeId())
-                        .put("pid", ProcessHandle.current().pid())
-                        .put("address", config.advertisedAddress().toString()));
-        out.flush();
+        try {
+            endWithParent();
+            node.awaitReady();
+            preloading.join();
+            out.println(
+                    Json.object()
+                            .put("ready", true)
+                            .put("id", config.nodeId())
+                            .put("pid", ProcessHandle.current().pid())
+                            .put("address", config.advertisedAddress().toString()));
+            out.flush();
+        } catch (RuntimeException | Error e) {
+            // A signal during the start also makes it throw, which is not a failure.
+            if (!isStopping || node.hasStartFailed()) {
+                exitCode = 1;
+                throw e;
+            }
+        }
         // Only a signal ends a node.
         new CountDownLatch(1).await();
         return 0;
@@ -170,11 +181,12 @@ final class ServerCommand implements Callable<Integer> {
 
     /// Runs while the process ends. The exit code of a clean stop that a signal asked for is 0.
     private static void stop(BrokerNode node, Logger logger) {
+        isStopping = true;
         try {
             Logging.beginShutdown();
             node.close();
-            Logging.flushAndHalt(exitCode);
-        } catch (RuntimeException e) {
+            Logging.flushAndHalt(node.hasStartFailed() ? 1 : exitCode);
+        } catch (RuntimeException | Error e) {
             logger.error("the node did not stop cleanly", e);
             Logging.flushAndHalt(1);
         }

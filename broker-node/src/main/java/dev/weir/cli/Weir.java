@@ -63,7 +63,13 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         var out = new PrintWriter(stdout, true, UTF_8);
         var stderr = new FileOutputStream(FileDescriptor.err);
         var err = new PrintWriter(isNode ? new ExitMessageStream(stderr) : stderr, true, UTF_8);
-        var code = run(out, err, args);
+        int code;
+        try {
+            code = run(out, err, args);
+        } catch (Error e) {
+            // Without an explicit exit, a node's other threads would keep the process alive.
+            code = Failures.onFailure(e, err);
+        }
         out.flush();
         var lost = stdout.failure();
         System.exit(code == 0 && lost != null ? Failures.onLostOutput(lost, err) : code);

@@ -12,6 +12,8 @@ import dev.weir.metadata.config.ConfigKeys;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -63,6 +65,20 @@ class BrokerNodeStartTest {
         }
 
         assertRefused(settings).hasMessageContaining("format");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"listen", "internal.listen", "quorum.listen", "metrics"})
+    void namesAnAddressOfAnotherHostAsTheCause(String listener) {
+        var settings = TestNode.settings(directory, UUID.randomUUID());
+        TestNode.format(BrokerConfig.of(settings));
+        settings.put("insecure.listeners", "true");
+        settings.put(listener + ".address", "203.0.113.7:9400");
+
+        assertRefused(settings)
+                .hasMessageContainingAll(
+                        "(" + listener + ".address)", "203.0.113.7 is not an address of this host")
+                .hasMessageNotContaining("stop what uses the port");
     }
 
     @Test

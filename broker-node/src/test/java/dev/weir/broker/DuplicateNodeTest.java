@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.lifecycle.DuplicateMarker;
-import dev.weir.client.ConnectionConfig;
-import dev.weir.client.WeirClient;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -48,11 +49,7 @@ class DuplicateNodeTest {
                         controller.config().internalAdvertisedAddress().toString(),
                         "set an unused node.id");
 
-        try (var client =
-                WeirClient.connect(
-                        ConnectionConfig.of(controller.config().listenAddress().toString()))) {
-            assertThat(client.admin().describeCluster().brokers()).hasSize(1);
-        }
+        assertThat(problems()).contains(HealthCode.REGISTRATION_REJECTED);
     }
 
     @Test
@@ -84,7 +81,11 @@ class DuplicateNodeTest {
                 .isInstanceOf(BrokerStartException.class)
                 .hasMessageContainingAll("advertised.address=" + taken, "used by node 1");
 
-        start(broker(2, "second", Map.of())).close();
+        assertThat(problems()).contains(HealthCode.REGISTRATION_REJECTED);
+
+        try (var _ = start(broker(2, "second", Map.of()))) {
+            assertThat(problems()).doesNotContain(HealthCode.REGISTRATION_REJECTED);
+        }
     }
 
     @Test
@@ -97,6 +98,10 @@ class DuplicateNodeTest {
         try (var _ = start(broker(2, "second", addressesOf(third)))) {
             start(broker(3, "third", addressesOf(second))).close();
         }
+    }
+
+    private List<HealthCode> problems() {
+        return controller.node().problems().current().stream().map(NodeProblem::code).toList();
     }
 
     private static Map<String, String> addressesOf(BrokerConfig config) {

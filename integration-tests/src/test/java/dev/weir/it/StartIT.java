@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.replica.storage.DataDirectory;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -153,6 +157,69 @@ class StartIT {
                 .singleElement()
                 .asString()
                 .contains("listen.address=0.0.0.0:%d is not on loopback".formatted(port));
+    }
+
+    @Test
+    void startThatFailsAtRegistrationExitsWithCode1() throws Exception {
+        try (var node = DevNode.start(directory.resolve("dev"))) {
+            var original = BrokerConfig.load(node.config());
+            var config = directory.resolve("duplicate.properties");
+            Files.writeString(
+                    config,
+                    """
+                    cluster.id=%s
+                    node.id=1
+                    data.dir=data
+                    console=false
+                    listen.address=127.0.0.1:%d
+                    internal.listen.address=127.0.0.1:%d
+                    cluster.bootstrap=%s
+                    """
+                            .formatted(
+                                    DataDirectory.identityOf(node.dataDir())
+                                            .orElseThrow()
+                                            .clusterId(),
+                                    port,
+                                    internalPort,
+                                    original.internalListenAddress()));
+            Cli.run("format", "--config", config.toString()).assertSucceeded();
+
+            var result = Cli.run("server", "--config", config.toString());
+
+            assertThat(result.err()).contains("error: ", "node.id=1 is in use");
+            assertThat(result.exitCode()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void waitForAMajorityNamesEachVotersErrorAndSigtermExitsWithCode0() throws Exception {
+        var config = formattedConfig();
+        var metadata = BrokerConfig.load(config).metadataDir();
+        var own = MetadataQuorum.identityOf(metadata).orElseThrow().directoryId();
+        replace(
+                config,
+                "quorum.voters=.*",
+                "$0:%s,2@127.0.0.1:1:%s,3@127.0.0.1:2:%s"
+                        .formatted(own, UUID.randomUUID(), UUID.randomUUID()));
+
+        var server = Cli.start("server", "--config", config.toString());
+        try (var err = new BufferedReader(server.errorReader(UTF_8))) {
+            assertThat(
+                            err.lines()
+                                    .filter(line -> line.contains("waiting for a majority"))
+                                    .findFirst()
+                                    .orElseThrow())
+                    .contains(
+                            "(this node)",
+                            "2@127.0.0.1:1 (Connection refused",
+                            "3@127.0.0.1:2 (Connection refused");
+            server.toHandle().destroy();
+            assertThat(err.lines()).noneMatch(line -> line.startsWith("error: "));
+            assertThat(server.waitFor(Cli.TIMEOUT)).isTrue();
+        } finally {
+            server.toHandle().destroyForcibly();
+        }
+        assertThat(server.exitValue()).isZero();
     }
 
     @Test

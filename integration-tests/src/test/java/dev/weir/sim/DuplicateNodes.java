@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import java.util.ArrayList;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/// A final phase in which a [DuplicateProcess] competes with a running node while producers write.
+/// A final phase in which a [DuplicateProcess] of each kind competes with a running node while
+/// producers write.
 ///
-/// The duplicate starts during a short fault of the original or the controller, and must be
+/// The duplicates start during a short fault of the original or the controller, and must be
 /// rejected. The original then restarts, at its old address or at a new one, and must be admitted
-/// while the duplicate stays out. All other invariants are checked throughout and at the end.
+/// while the duplicates stay out. All other invariants are checked throughout and at the end.
 ///
 /// This phase is separate from the random faults because a duplicate that first starts while the
 /// original is down is, by design, its replacement (ADR 0025).
@@ -52,12 +54,17 @@ final class DuplicateNodes {
 
     private void run() {
         send();
-        var kinds = DuplicateProcess.Kind.values();
-        var duplicate =
-                new DuplicateProcess(simulation, kinds[random.nextInt(kinds.length)], original);
         int faultMs = disturb();
-        engine.at(random.nextInt(faultMs + 1), "duplicate", duplicate::start);
-        await("the duplicate is not rejected", WAIT_MS, duplicate::wasRejected);
+        var duplicates = new ArrayList<DuplicateProcess>();
+        for (var kind : DuplicateProcess.Kind.values()) {
+            var duplicate = new DuplicateProcess(simulation, kind, original);
+            duplicates.add(duplicate);
+            engine.at(random.nextInt(faultMs + 1), "duplicate", duplicate::start);
+        }
+        await(
+                "a duplicate is not rejected",
+                WAIT_MS,
+                () -> duplicates.stream().allMatch(DuplicateProcess::wasRejected));
         pass(faultMs);
         original.dropProbes(false);
         await("the original does not serve after the duplicate", WAIT_MS, this::isOriginalLive);
@@ -81,7 +88,7 @@ final class DuplicateNodes {
     ///
     /// @return its duration in milliseconds
     private int disturb() {
-        int faultMs = random.nextInt(3 * sessionMs);
+        int faultMs = sessionMs + random.nextInt(2 * sessionMs);
         switch (random.nextInt(5)) {
             case 0 -> {
                 isolateOriginal();

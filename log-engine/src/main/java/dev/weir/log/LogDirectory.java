@@ -6,6 +6,7 @@ import dev.weir.log.checkpoint.FailedMarker;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.FailStopDisk;
+import dev.weir.log.disk.FilePermissions;
 import dev.weir.log.disk.PooledDisk;
 import dev.weir.log.recovery.SetAsideLogs;
 import dev.weir.log.salvage.IntactLog;
@@ -132,14 +133,7 @@ public final class LogDirectory implements AutoCloseable {
                 new FailStopDisk(
                         disk,
                         failure -> {
-                            // The one line of it, however many partitions there are.
-                            LOG.error(
-                                    "An I/O error ended the use of {}, nothing is acknowledged from"
-                                            + " it any more: {}. Mend or replace the disk, remove"
-                                            + " the file '{}' there, start the node again",
-                                    path,
-                                    failure.getMessage(),
-                                    FailedMarker.FILE);
+                            logFailure(path, failure, opened.get());
                             if (opened.get()) {
                                 // Not by the thread that met it: a failing disk may hang.
                                 runOrDrop(
@@ -158,6 +152,22 @@ public final class LogDirectory implements AutoCloseable {
         opened.set(true);
         directory.deleteRenamedAway();
         return directory;
+    }
+
+    /// Logs one line, however many partitions there are.
+    ///
+    /// @param isMarked whether the failure leaves a [FailedMarker]
+    private static void logFailure(Path path, LogException failure, boolean isMarked) {
+        LOG.error(
+                "An I/O error ended the use of {}, nothing is acknowledged from it any more: {}{}",
+                path,
+                FilePermissions.explain(failure)
+                        .orElseGet(() -> failure.getMessage() + ". Repair or replace the disk"),
+                isMarked
+                        ? "; remove the file '"
+                                + FailedMarker.FILE
+                                + "' there before the next start"
+                        : "");
     }
 
     private static void refuseIfFailedBefore(Disk disk, Path path) {

@@ -102,8 +102,7 @@ public abstract sealed class QuorumException extends MetadataException {
                             + ":"
                             + port
                             + " (quorum.listen.address): "
-                            + cause.getMessage()
-                            + ": stop what uses the port, or choose another one",
+                            + ListenErrors.describe(host, cause),
                     cause);
         }
     }

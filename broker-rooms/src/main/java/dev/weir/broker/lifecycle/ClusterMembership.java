@@ -70,6 +70,7 @@ public final class ClusterMembership implements AutoCloseable {
     private @Nullable BrokerSession session;
     private SortedMap<TopicPartition, ReplicaFault> faults = new TreeMap<>();
     private @Nullable Future<?> nextTick;
+    private @Nullable Thread notice;
     private long nextTickMs;
 
     /// As it was last said.
@@ -91,7 +92,7 @@ public final class ClusterMembership implements AutoCloseable {
     /// @param gcPressure the state of its garbage collection
     /// @param follow told, once, that the registration counts: the replicas follow images from that
     ///   offset on
-    /// @param quorum what is known of the quorum, in words
+    /// @param quorum what is known of the quorum, in words; may block
     /// @param expelled told, once, why this process can be no broker any longer
     public record Node(
             int nodeId,
@@ -306,17 +307,35 @@ public final class ClusterMembership implements AutoCloseable {
                     live.complete(null);
                 }
             }
-            case LifecycleEffect.Waiting(var reason, var sinceMs) ->
-                    LOG.warn(
-                            "not ready after {} s: {}; {}",
-                            sinceMs / 1_000,
-                            reason,
-                            node.quorum().get());
+            case LifecycleEffect.Waiting(var reason, var sinceMs) -> logWaiting(reason, sinceMs);
             case LifecycleEffect.LeadersMoved(var left) -> leadersMoved.complete(left);
             case LifecycleEffect.Expelled(var reason) -> expel(reason);
             case LifecycleEffect.RejectedAsDuplicate(var reason) ->
                     live.completeExceptionally(new RegistrationException(reason, true));
         }
+    }
+
+    /// Uses another thread, because describing the quorum contacts the voters. Skips the notice if
+    /// the previous one is still being prepared.
+    private void logWaiting(String reason, long sinceMs) {
+        if (notice != null && notice.isAlive()) {
+            return;
+        }
+        notice =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("weir-start-notice")
+                        .start(
+                                () -> {
+                                    var quorum = node.quorum().get();
+                                    if (!turns.isShutdown()) {
+                                        LOG.warn(
+                                                "not ready after {} s: {}; {}",
+                                                sinceMs / 1_000,
+                                                reason,
+                                                quorum);
+                                    }
+                                });
     }
 
     /// A start fails; a node that was live ends.

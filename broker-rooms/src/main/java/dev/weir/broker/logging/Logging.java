@@ -163,6 +163,7 @@ public final class Logging {
             Runtime.getRuntime().addShutdownHook(new Thread(Logging::flush, "weir-log-flush"));
         }
         var appender = new LogQueue(context, repeats, encoder, out);
+        appender.addFilter(new RatisRaceFilter());
         queue = appender;
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.addAppender(appender);

@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -52,6 +53,17 @@ class LoggingTest {
                 .contains(" INFO  dev.weir.x - took a\\r\\nERROR forged\\u001b[31m\\u0000\\u202e")
                 .contains("topic=a\\r\\nERROR")
                 .doesNotContain("\u001b", "\r");
+    }
+
+    @Test
+    void dropsOnlyTheLostRenameAmongRatisConfigurationErrors() {
+        Logging.start(LogLevel.INFO, Map.of(), LogFormat.TEXT, out);
+        var log = LoggerFactory.getLogger("org.apache.ratis.server.storage.RaftStorage");
+
+        log.error("lost rename", new NoSuchFileException("current/raft-meta.conf.tmp"));
+        log.error("real failure", new IOException("raft-meta.conf.tmp: Input/output error"));
+
+        assertThat(text()).contains("real failure").doesNotContain("lost rename");
     }
 
     @Test

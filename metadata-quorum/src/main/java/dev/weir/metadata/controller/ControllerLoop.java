@@ -22,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
@@ -76,6 +77,7 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     private volatile LongSupplier deafMs = () -> 0;
     private volatile Set<Integer> successors = Set.of();
     private volatile IdentityProbe identityProbe;
+    private volatile @Nullable Rejection lastRejection;
     private volatile boolean isActive;
     private volatile long toleratedWorkMs;
     private volatile boolean isStopped;
@@ -129,6 +131,11 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
     /// find out that a connection is refused. Thread-safe.
     public void identifyWith(IdentityProbe newProbe) {
         identityProbe = newProbe;
+    }
+
+    /// Returns the registration that this node's controller rejected last. Thread-safe.
+    public Optional<Rejection> lastRejection() {
+        return Optional.ofNullable(lastRejection);
     }
 
     /// Returns the nodes to which this one should hand the controller role, as of the last tick.
@@ -326,11 +333,10 @@ public final class ControllerLoop implements ControllerGateway, AutoCloseable {
                             incarnation);
             case ControllerEffect.Probe target -> probe(target);
             case ControllerEffect.Identify target -> identify(target);
-            case ControllerEffect.RegistrationRejected(var rejectedId, var refusal) ->
-                    LOG.warn(
-                            "Rejected a registration as node {}: {}",
-                            rejectedId,
-                            refusal.message());
+            case ControllerEffect.RegistrationRejected(var rejectedId, var refusal) -> {
+                LOG.warn("Rejected a registration as node {}: {}", rejectedId, refusal.message());
+                lastRejection = new Rejection(rejectedId, refusal, System.nanoTime());
+            }
         }
     }
 

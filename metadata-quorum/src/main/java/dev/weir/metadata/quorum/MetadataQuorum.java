@@ -6,6 +6,7 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.ControllerLoop;
 import dev.weir.metadata.controller.IdentityProbe;
+import dev.weir.metadata.controller.Rejection;
 import dev.weir.metadata.controller.RepeatedProbe;
 import dev.weir.metadata.controller.TcpBrokerProbe;
 import dev.weir.metadata.controller.core.ConfigRules;
@@ -280,6 +281,11 @@ public final class MetadataQuorum implements AutoCloseable {
     /// claims its node id or address.
     public void identifyWith(IdentityProbe probe) {
         controller.identifyWith(probe);
+    }
+
+    /// Returns the registration that this node's controller last rejected as a duplicate.
+    public Optional<Rejection> lastRejection() {
+        return controller.lastRejection();
     }
 
     /// The way to the controller.
