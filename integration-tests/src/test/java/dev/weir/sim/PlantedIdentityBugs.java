@@ -54,7 +54,7 @@ final class PlantedIdentityBugs {
                             "U",
                             GUARD,
                             "return overlapMs >= takeoverDelayMs ?",
-                            "return overlapMs >= 0 ?"),
+                            "return elapsedMs >= 0 ?"),
                     inController(
                             "any process at the address counts as the registered one",
                             "U",

@@ -121,10 +121,12 @@ public final class ActiveController {
                 sessions.opened(nodeId, incarnation, nowMs);
                 isUpkeepDue = true;
             }
-            case HeartbeatReceived heartbeat ->
-                    isUpkeepDue |=
-                            sessions.heard(heartbeat, decided().brokers(), nowMs)
-                                    || heardLeaders.areAwaited();
+            case HeartbeatReceived heartbeat -> {
+                guard.heartbeat(heartbeat.nodeId(), heartbeat.incarnation());
+                isUpkeepDue |=
+                        sessions.heard(heartbeat, decided().brokers(), nowMs)
+                                || heardLeaders.areAwaited();
+            }
             case StreamClosed(var nodeId, var incarnation) ->
                     sessions.closed(nodeId, incarnation, decided().brokers(), nowMs)
                             .filter(_ -> !(phase instanceof Phase.Standby))

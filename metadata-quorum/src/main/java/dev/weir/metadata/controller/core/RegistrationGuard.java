@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// | evidence | verdict |
 /// |---|---|
 /// | the holder responds to the probe | reject |
-/// | it has had a session for the takeover delay since the first attempt | reject |
+/// | it has sent heartbeats for the takeover delay since the first attempt | reject |
 /// | it has a session, which may be that of a dead process | retry |
 /// | the connection is refused, or another process responds | admit |
 /// | it has had no session for the takeover delay | admit |
@@ -63,6 +63,7 @@ final class RegistrationGuard {
         /// When `hasSession` last changed, or the process last responded without a session.
         private long sinceMs;
 
+        private long lastHeartbeatMs;
         private boolean isGone;
 
         private Liveness(UUID incarnation, long sinceMs) {
@@ -106,6 +107,14 @@ final class RegistrationGuard {
         elapsedMs += tickMs;
         processes.keySet().retainAll(brokers.byId().keySet());
         brokers.all().forEach(broker -> observe(broker.registration(), live));
+    }
+
+    /// Records a heartbeat. One of a process that is not registered is ignored.
+    void heartbeat(int nodeId, UUID incarnation) {
+        var liveness = processes.get(nodeId);
+        if (liveness != null && liveness.incarnation.equals(incarnation)) {
+            liveness.lastHeartbeatMs = elapsedMs;
+        }
     }
 
     /// Records that the port of a process refused a connection after its stream had closed. This
@@ -177,7 +186,8 @@ final class RegistrationGuard {
             long firstAttemptMs =
                     firstAttemptMsByIncarnation.getOrDefault(
                             attempt.command().incarnation(), elapsedMs);
-            long overlapMs = elapsedMs - Math.max(firstAttemptMs, liveness.sinceMs);
+            // The session of a dead process can outlast the delay on an overloaded controller.
+            long overlapMs = liveness.lastHeartbeatMs - Math.max(firstAttemptMs, liveness.sinceMs);
             return overlapMs >= takeoverDelayMs ? reject(attempt) : retry(attempt);
         }
         boolean isEndpointReleased = !(occupant instanceof EndpointOccupant.Unknown);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 class RegistrationGuardTest {
@@ -124,6 +125,22 @@ class RegistrationGuardTest {
         }
 
         assertThat(refusal(attempt(ELSEWHERE, UNKNOWN)).code()).isEqualTo(Code.DUPLICATE_NODE_ID);
+    }
+
+    @Test
+    void doesNotRejectRestartBecauseOfALongSessionWithoutHeartbeats() {
+        var guard = new RegistrationGuard(ControllerSettings.DEFAULT);
+        var brokers = log.image.brokers();
+        var live = Set.of(1);
+        var received = new ControllerEvent.CommandReceived(1, RESTART);
+        var probe = (Identify) guard.intercept(received, brokers, live).orElseThrow();
+
+        for (long ms = 0; ms <= 2 * TAKEOVER_MS; ms += TICK_MS) {
+            guard.tick(brokers, live);
+        }
+
+        assertThat(guard.probed(probe.probeId(), NEWCOMER, brokers, live))
+                .containsInstanceOf(RegistrationGuard.Verdict.Retry.class);
     }
 
     @Test
