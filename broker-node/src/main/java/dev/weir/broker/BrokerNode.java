@@ -535,7 +535,7 @@ public final class BrokerNode implements AutoCloseable {
         }
         LOG.info(
                 "Waited {} ms for the controller to move leaderships; this node still leads {}"
-                    + " partitions",
+                        + " partitions",
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs),
                 required(partitions).all().stream().filter(Partition::leads).count());
     }
