@@ -30,7 +30,7 @@ import java.util.stream.Stream;
         mixinStandardHelpOptions = true,
         description =
                 "Shows and changes one node's dynamic configuration, and deletes its orphaned"
-                    + " partitions.")
+                        + " partitions.")
 final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
 
     /// The key that keeps leaderships off a node.

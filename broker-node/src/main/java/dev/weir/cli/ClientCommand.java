@@ -219,7 +219,7 @@ abstract class ClientCommand implements Callable<Integer> {
                     case "GROUP_NOT_EMPTY" -> ": 'weir group describe' shows them";
                     case "DELETION_NOT_CONFIRMED" ->
                             ": use --dry-run and --yes of 'weir topic alter' or 'weir cluster"
-                                + " config'";
+                                    + " config'";
                     case "INVALID_CONFIG" -> ": " + invalidConfigHint();
                     default -> "";
                 };

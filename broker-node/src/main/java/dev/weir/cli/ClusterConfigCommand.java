@@ -20,9 +20,9 @@ import java.util.Map;
         name = "config",
         description = {
             "Shows the cluster's configuration, after applying any changes atomically. Topics use"
-                + " these values unless they set their own.",
+                    + " these values unless they set their own.",
             "The source 'file' marks a value that the cluster took from the configuration files of"
-                + " its founding nodes."
+                    + " its founding nodes."
         },
         footer = {
             "",

@@ -13,7 +13,7 @@ final class Confirmation {
             names = "--yes",
             description =
                     "Delete records without asking. Without a terminal, a command that would delete"
-                        + " records fails unless this is given.")
+                            + " records fails unless this is given.")
     private boolean isConfirmed;
 
     boolean isDryRun() {

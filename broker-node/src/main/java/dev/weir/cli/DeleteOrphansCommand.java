@@ -16,7 +16,7 @@ import java.util.List;
         name = "delete-orphans",
         description = {
             "Deletes partition directories of a running node that belong to earlier metadata, which"
-                + " was reformatted or rolled back. This cannot be undone.",
+                    + " was reformatted or rolled back. This cannot be undone.",
             "To keep the records, copy them into a topic with 'weir log restore' first."
         },
         footer = {

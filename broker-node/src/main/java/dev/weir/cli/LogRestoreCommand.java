@@ -32,9 +32,9 @@ import java.util.function.Consumer;
         name = "restore",
         description = {
             "Appends the records of a partition directory that no node writes to, such as an"
-                + " orphaned one, to a topic. The directory is only read.",
+                    + " orphaned one, to a topic. The directory is only read.",
             "Keys, values, headers, timestamps and order are preserved; offsets are not. Running it"
-                + " twice appends the records twice."
+                    + " twice appends the records twice."
         },
         footer = {
             "",

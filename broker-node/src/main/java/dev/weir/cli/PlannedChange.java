@@ -92,7 +92,7 @@ record PlannedChange<T>(
         printIfAny(
                 total.getCompactableRecords(),
                 "record(s) become subject to compaction, which keeps only the last record of each"
-                    + " key.");
+                        + " key.");
         printIfAny(
                 plan.getUnknownPartitions(),
                 "partition(s) have no responding leader; any of their records may be deleted.");

@@ -136,7 +136,7 @@ final class ServerCommand implements Callable<Integer> {
                         HealthCode.LOG_OUTPUT_FAILING,
                         Severity.DEGRADED,
                         "standard error is blocked or rejects writes, so log lines are delayed or"
-                            + " dropped",
+                                + " dropped",
                         "Check the process or disk that receives the node's log."));
     }
 

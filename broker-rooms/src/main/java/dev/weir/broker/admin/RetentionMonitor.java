@@ -66,7 +66,7 @@ public final class RetentionMonitor {
                 "default retention is suspended until node(s) %s have reported the topic defaults in their files"
                         .formatted(unreported),
                 "Start these nodes with this version. Retention that is set for a topic or with"
-                    + " 'weir cluster config' still applies.");
+                        + " 'weir cluster config' still applies.");
     }
 
     private Optional<NodeProblem> differences(ClusterImage image) {

@@ -251,7 +251,7 @@ public enum NodeMetric {
             "weir_storage_free_bytes",
             "gauge",
             "Free room of the data directory that has the least, compared with its size. NaN if no"
-                + " file system responds."),
+                    + " file system responds."),
     STORAGE_SIZE("weir_storage_size_bytes", "gauge", "Size of the file system of that directory."),
     NODE_READY("weir_node_ready_nodes", "gauge", "1 while the node serves, else 0."),
 

@@ -196,7 +196,7 @@ final class ReportFindings {
                                             .formatted(
                                                     node, example, Words.time(fault.durationMs())),
                                     "Writes with acks=all wait, and consumers get no new records. A"
-                                        + " replica's disk or network is slow or has failed."));
+                                            + " replica's disk or network is slow or has failed."));
             case OFFLINE ->
                     Optional.of(
                             ClusterFinding.broken(
