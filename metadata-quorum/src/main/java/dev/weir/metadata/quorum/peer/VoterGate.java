@@ -68,11 +68,10 @@ public final class VoterGate implements AutoCloseable {
     private final Supplier<ClusterImage> image;
     private final LongFunction<ImageAt> history;
     private final HaltCallback halt;
-
-    /// Its monitor serializes writes, and is taken before this object's.
     private final VoterStateFile file;
 
-    private volatile VoterState persisted;
+    /// Must not be called while this object's monitor is held.
+    private final VoterStateWriter writer;
 
     /// The address at which Ratis calls each voter: the first one that it was given, so that
     /// `quorum.voters` overrides the log.
@@ -104,9 +103,10 @@ public final class VoterGate implements AutoCloseable {
         this.history = history;
         this.halt = halt;
         file = new VoterStateFile(directory.path());
-        persisted = file.read();
+        var persisted = file.read();
         var unknown = new RaftState(0, false, LogPosition.NONE, -1, new TreeMap<>());
         admission = new VoterAdmission(self, start, persisted, unknown);
+        writer = new VoterStateWriter(persisted, this::state, this::write);
     }
 
     /// Begins the checks, once the Raft server has started.
@@ -214,7 +214,8 @@ public final class VoterGate implements AutoCloseable {
                 caller.onCalled(request.getCallerVersion());
             }
         }
-        persist();
+        // The caller gives up after this time and calls again, which takes another thread.
+        writer.persist(PeerCaller.CALL_TIMEOUT_MS);
         var response = VoterCodec.encode(status);
         report.entries().forEach(entry -> response.addEntries(VoterCodec.encode(entry)));
         Optional.ofNullable(report.image()).map(VoterCodec::encode).ifPresent(response::setImage);
@@ -238,7 +239,7 @@ public final class VoterGate implements AutoCloseable {
                 }
             }
             refresh(local);
-            persist();
+            writer.persist(Long.MAX_VALUE);
             synchronized (this) {
                 if (!admission.state().equals(before)) {
                     // The next call has a new version, so the voter calls back and sees the change.
@@ -329,24 +330,12 @@ public final class VoterGate implements AutoCloseable {
         return admission.state();
     }
 
-    private void persist() {
-        if (state().equals(persisted)) {
-            return;
-        }
-        synchronized (file) {
-            if (isClosed) {
-                throw new IllegalStateException("voter " + self + " is stopping");
-            }
-            var state = state();
-            try {
-                if (!state.equals(persisted)) {
-                    file.write(state);
-                    persisted = state;
-                }
-            } catch (QuorumException e) {
-                halt.halt(String.valueOf(e.getMessage()), e);
-                throw e;
-            }
+    private void write(VoterState state) {
+        try {
+            file.write(state);
+        } catch (QuorumException e) {
+            halt.halt(String.valueOf(e.getMessage()), e);
+            throw e;
         }
     }
 
@@ -385,7 +374,7 @@ public final class VoterGate implements AutoCloseable {
             caller = callers.get(leader);
         }
         // A leader that this voter's log does not name yet has no known address.
-        return ((caller == null || isChecked(leader, caller)) || isJoining)
+        return (caller == null || isChecked(leader, caller) || isJoining)
                 && mayFollow(leader, term);
     }
 
@@ -460,9 +449,8 @@ public final class VoterGate implements AutoCloseable {
     /// Ends the calls. Nothing is written to the directory after this returns. Idempotent.
     @Override
     public void close() {
-        synchronized (file) {
-            isClosed = true;
-        }
+        isClosed = true;
+        writer.close();
         synchronized (this) {
             callers.values().forEach(PeerCaller::close);
             notifyAll();

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import dev.weir.metadata.quorum.peer.core.VoterState;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Persists a voter's state whenever it has changed, one write at a time. Thread-safe.
+final class VoterStateWriter implements AutoCloseable {
+
+    private final Supplier<VoterState> current;
+    private final Consumer<VoterState> write;
+    private final ReentrantLock lock = new ReentrantLock();
+    private volatile VoterState persisted;
+
+    /// Guarded by `lock`.
+    private boolean isClosed;
+
+    /// @param persisted the state that the disk has
+    /// @param current returns the state to persist
+    /// @param write makes a state durable, or throws
+    VoterStateWriter(
+            VoterState persisted, Supplier<VoterState> current, Consumer<VoterState> write) {
+        this.persisted = persisted;
+        this.current = current;
+        this.write = write;
+    }
+
+    /// Makes the current state durable.
+    ///
+    /// @param timeoutMs how long to wait for the write of another thread. A disk that hangs
+    ///   therefore blocks only the thread that writes, however often other voters call
+    /// @throws IllegalStateException if the wait times out or is interrupted, or after [#close]
+    void persist(long timeoutMs) {
+        if (current.get().equals(persisted)) {
+            return;
+        }
+        acquire(timeoutMs);
+        try {
+            if (isClosed) {
+                throw new IllegalStateException("this voter is stopping");
+            }
+            var state = current.get();
+            if (!state.equals(persisted)) {
+                write.accept(state);
+                persisted = state;
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void acquire(long timeoutMs) {
+        try {
+            if (!lock.tryLock(timeoutMs, TimeUnit.MILLISECONDS)) {
+                throw new IllegalStateException(
+                        "a write of voter-state has not finished within " + timeoutMs + " ms");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting to write voter-state", e);
+        }
+    }
+
+    /// Waits for a write in progress. Nothing is written after this returns. Idempotent.
+    @Override
+    public void close() {
+        lock.lock();
+        try {
+            isClosed = true;
+        } finally {
+            lock.unlock();
+        }
+    }
+}
