@@ -233,6 +233,8 @@ public final class ProducerCore<C> {
             for (var sends : List.copyOf(active)) {
                 if (lacksIdentity(sends)) {
                     answers.failAll(sends, refusal);
+                    // Records that have not left the accumulator expire with this cause.
+                    sends.failed(refusal);
                 }
             }
         }

@@ -261,6 +261,20 @@ class ProducerCoreTest {
     }
 
     @Test
+    void partitionThatWaitsForRefusedProducerIdReportsTheRefusal() {
+        var refusal = new IllegalStateException("not authorized");
+        open();
+        bring(batch(1));
+        answer(sends().getFirst(), new ProduceOutcome.Refused(CAUSE));
+        for (int i = 0; i < 3; i++) {
+            keep(core.onIdentityRefused(refusal, nowNs));
+            passSeconds(1);
+        }
+
+        assertThat(core.lastFailure(P)).isSameAs(refusal);
+    }
+
+    @Test
     void nothingIsSentBeyondTheCredit() {
         bring(batch(1));
         keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
