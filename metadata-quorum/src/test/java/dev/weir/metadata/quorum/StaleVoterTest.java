@@ -55,6 +55,8 @@ class StaleVoterTest {
         assertThat(behind.leaderHint()).isEmpty();
 
         // The finding survives a restart.
+        var file = new VoterStateFile(cluster.directory(1));
+        Await.until("the finding is persisted", () -> file.read().isStale());
         cluster.stop(1);
         var restarted = cluster.start(1).quorum();
         assertThat(restarted.isStale()).isTrue();

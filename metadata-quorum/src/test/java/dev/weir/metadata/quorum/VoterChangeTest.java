@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Who votes changes while the quorum runs.
@@ -111,9 +112,13 @@ class VoterChangeTest {
         try {
             var slow = cluster.start(3);
             Await.until("a leader", () -> slow.quorum().leaderHint().isPresent());
-            for (var i = 1; !diskResponds.isDone(); i++) {
-                cluster.alter(Integer.toString(i));
-            }
+            var changes = new AtomicInteger();
+            Await.until(
+                    "the follower is sent a snapshot",
+                    () -> {
+                        cluster.alter(Integer.toString(changes.incrementAndGet()));
+                        return diskResponds.isDone();
+                    });
 
             cluster.stop(1);
             cluster.alter("999999");
