@@ -216,8 +216,8 @@ public final class BrokerNode implements AutoCloseable {
         parts.add(Part.EVENT_LOOPS, loops::close);
         var metadata = metadata(loops);
         var source = metadata.source();
-        // Appends are written by both: on a disk that hangs they stand still first.
         var pauses = PauseDetector.instance();
+        // Appends are written by both: on a disk that hangs they stand still first.
         var workAge =
                 new WorkAge(
                         loops.eachWorker(),

@@ -65,9 +65,8 @@ final class RatisProperties {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 properties, SizeInBytes.valueOf("1MB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("2MB"));
-        // By default a follower holds entries back until the previous ones are flushed. Entries
-        // that
-        // are held back during the installation of a snapshot make the log worker fail.
+        // By default a follower holds entries back until the previous ones are flushed. If a
+        // snapshot is installed in that time, the held entries make the log worker fail.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
         // Purging works by whole segments.
         var segmentBytes = snapshots.segmentBytes();
