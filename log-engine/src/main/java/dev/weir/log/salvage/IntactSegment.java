@@ -21,7 +21,8 @@ import java.util.List;
 ///
 /// @param chunks consecutive intact batches, ascending, in units of about [#CHUNK_BYTES]
 /// @param isWhole whether the segment is sealed and exactly what its sidecar describes
-/// @param knownEndOffset the end of the segment according to its name, sidecar and batches
+/// @param knownEndOffset the end of the segment according to its name, sidecar and batches; an
+///   unreadable tail of unknown length counts as one offset
 /// @param epochs the leader epochs of the intact batches up to the end of this segment
 record IntactSegment(
         long baseOffset,
@@ -106,6 +107,11 @@ record IntactSegment(
                             && !chunks.isEmpty()
                             && index.end(nextOffset, (int) intactPosition).equals(end);
             long knownEnd = Math.max(nextOffset, end == null ? 0 : end.offset());
+            if (end == null && window.isUnreadableAfter(intactPosition)) {
+                // Recovery refuses this log because the page may hold records that were
+                // acknowledged after the checkpoint. Their offsets must not be reused.
+                knownEnd++;
+            }
             return new IntactSegment(baseOffset, List.copyOf(chunks), isWhole, knownEnd, epochs);
         }
 

@@ -116,6 +116,27 @@ class LogSalvageTest {
     }
 
     @Test
+    void salvageReusesNoOffsetOfUnreadableTailAboveTheCheckpoint() {
+        var running = replicaWithout();
+        SimulatedDisk disk;
+        Path active;
+        try (var directory = fixture.on(running).open();
+                var log = LogFixture.log(directory)) {
+            log.append(LogFixture.batch("acknowledged", 1), 9, 0);
+            LogFixture.flush(log);
+            active = log.segments().getLast().file();
+            disk = running.crashed(CrashPolicy.all());
+        }
+        disk.makeUnreadable(active, 0);
+        assertRefused(disk);
+
+        var plan = salvage(disk);
+
+        assertThat(plan.lost()).containsExactly(new OffsetRange(BATCHES, BATCHES + 1));
+        assertThat(plan.skippedOffsets()).isEqualTo(SalvagePlan.END_MARGIN);
+    }
+
+    @Test
     void salvageUsesQuarantinedLogOfReplicaThatWasNotRefilled() {
         var disk = replicaWithout(0);
         try (var directory = fixture.on(disk).open()) {
