@@ -205,9 +205,10 @@ public final class LogRecovery {
     }
 
     private Action refused(long base, Row row, SegmentScan.Result scan, boolean gap) {
-        // The only copy keeps the segments above a missing one, for a salvage.
+        // The only copy keeps what follows a missing segment or an unreadable page, for a salvage.
+        boolean needsSalvage = gap || scan.hasUnreadableTail();
         if (request.mode() == RecoveryMode.KEEP_ALL
-                || (gap && request.mode() == RecoveryMode.KEEP_VALID_PREFIX)) {
+                || (needsSalvage && request.mode() == RecoveryMode.KEEP_VALID_PREFIX)) {
             throw new LogException.CorruptLogException(
                     files.log(base),
                     scan.end().position(),

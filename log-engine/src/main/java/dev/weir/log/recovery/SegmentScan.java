@@ -78,6 +78,7 @@ final class SegmentScan {
     /// @param sidecar what it is worth
     /// @param content what the batches are
     /// @param durable whether the first thing wrong lies below what had been on stable storage
+    /// @param hasUnreadableTail whether a page beyond the valid batches could not be read
     /// @param end end of the valid batches
     /// @param index over the valid batches
     /// @param epochs history up to the end
@@ -91,6 +92,7 @@ final class SegmentScan {
             SidecarState sidecar,
             Content content,
             boolean durable,
+            boolean hasUnreadableTail,
             Entry end,
             SegmentIndex index,
             LeaderEpochHistory epochs,
@@ -381,12 +383,13 @@ final class SegmentScan {
     }
 
     private Result result(Content content, long endOffset, long endPosition, String detail) {
+        boolean hasUnreadableTail = window.isUnreadableAfter(endPosition);
         return new Result(
                 sidecarState,
                 content,
                 // An unreadable page may hold records that were acknowledged after the checkpoint.
-                endOffset < Math.max(request.recoveryPoint(), sealedEnd())
-                        || window.isUnreadableAfter(endPosition),
+                endOffset < Math.max(request.recoveryPoint(), sealedEnd()) || hasUnreadableTail,
+                hasUnreadableTail,
                 index.end(endOffset, Math.toIntExact(endPosition)),
                 index,
                 epochs,

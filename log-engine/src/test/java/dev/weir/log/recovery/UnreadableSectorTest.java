@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -114,8 +115,9 @@ class UnreadableSectorTest {
         }
     }
 
-    @Test
-    void recoveryDoesNotTruncateAtUnreadablePageAboveRecoveryPoint() {
+    @ParameterizedTest
+    @EnumSource(names = {"KEEP_ALL", "KEEP_VALID_PREFIX"})
+    void recoveryDoesNotTruncateAtUnreadablePageAboveRecoveryPoint(RecoveryMode mode) {
         SimulatedDisk crashed;
         try (var directory = fixture.open();
                 var log = open(directory)) {
@@ -126,7 +128,10 @@ class UnreadableSectorTest {
         crashed.makeUnreadable(file(BATCHES, ".log"), 0);
 
         try (var directory = fixture.on(crashed).open()) {
-            assertThatThrownBy(() -> open(directory))
+            assertThatThrownBy(
+                            () ->
+                                    PartitionLog.open(
+                                            directory, LogFixture.PARTITION, CONFIG, mode, 0))
                     .isInstanceOf(LogException.CorruptLogException.class);
             assertThat(directory.failure()).isEmpty();
         }
