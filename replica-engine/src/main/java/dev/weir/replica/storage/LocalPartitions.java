@@ -546,7 +546,7 @@ final class LocalPartitions implements PartitionRegistry {
     void removeStrays() {
         strays.removeDue();
         if (isFollowing) {
-            quarantine.removeDue(this);
+            quarantine.removeDue(this, strays);
         }
     }
 

@@ -6,6 +6,7 @@ import dev.weir.log.LogException;
 import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.Assignment;
 import dev.weir.replica.recovery.DamagedCopy;
 import dev.weir.replica.shell.LocalPartition;
@@ -100,13 +101,22 @@ final class Quarantine {
         refilling.remove(id);
     }
 
-    /// Removes the quarantined logs that are due. A pending one goes only with its partition, or
-    /// when a refill is under way and lacks space. Waits for the disk.
-    void removeDue(PartitionRegistry partitions) {
+    /// Removes the quarantined logs that are due. A pending one goes only after its partition was
+    /// deleted or reassigned, or when a refill is under way and lacks space. Waits for the disk.
+    void removeDue(PartitionRegistry partitions, Strays strays) {
         directory
                 .quarantine()
                 .removeDue(
                         services.clocks().wallMs().getAsLong(),
-                        id -> partitions.find(id).filter(it -> !it.status().isFull()).isPresent());
+                        id ->
+                                partitions
+                                        .find(id)
+                                        .map(it -> !isRefillOutOfSpace(it.status()))
+                                        .orElseGet(() -> strays.mayBeOrphan(id)));
+    }
+
+    /// Without a leader there is no refill, and a salvage needs the quarantined files.
+    private static boolean isRefillOutOfSpace(PartitionStatus status) {
+        return status.isFull() && status.leaderId() != Assignment.NO_LEADER;
     }
 }

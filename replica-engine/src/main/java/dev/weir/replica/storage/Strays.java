@@ -150,6 +150,11 @@ final class Strays {
         isClassified = true;
     }
 
+    /// Whether a partition is an orphan, or it is not yet known which partitions are.
+    synchronized boolean mayBeOrphan(PartitionId id) {
+        return !isClassified || orphans.contains(id);
+    }
+
     /// Returns the orphans, sorted by id.
     synchronized List<OrphanedPartition> orphans() {
         return orphans.stream()

@@ -11,6 +11,7 @@ import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.recovery.SetAsideLogs;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
@@ -410,6 +411,30 @@ class DataDirectoryTest {
                     assertThat(directory.strays().orphans()).isEmpty();
                 }
             }
+        }
+    }
+
+    @Test
+    void keepsPendingQuarantinedLogOfOrphanUntilTheOrphanIsDeleted() throws IOException {
+        try (var directory = formatted()) {
+            directory.registered(1);
+            directory.partitions().apply(1, assigned(2, 1, 0));
+            accepted(partition(directory, 0), "a");
+        }
+        var quarantined = new SetAsideLogs(disk, path()).add(id(0), 1, 1);
+        Files.createDirectory(path().resolve(id(0).directoryName()));
+        try (var directory = open()) {
+            directory.registered(2);
+            directory.partitions().apply(2, assigned(2, 2, 1));
+            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+            var partitions = (LocalPartitions) directory.partitions();
+
+            partitions.removeStrays();
+            assertThat(quarantined).isDirectory();
+
+            directory.strays().deleteOrphan(id(0));
+            partitions.removeStrays();
+            assertThat(quarantined).doesNotExist();
         }
     }
 
