@@ -55,6 +55,12 @@ class SimulatorTest {
         holdsInEverySeed(Scenario.VOTERS, 100);
     }
 
+    /// In this seed a discarded voter had recovered in a later term than the kept history has.
+    @Test
+    void discardedVoterFollowsALeaderOfAnEarlierTerm() {
+        assertThat(Scenario.VOTERS.run(2034, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 201, 800", "GROUPS, 201, 800", "CLASSIC, 201, 300"})

@@ -33,7 +33,10 @@ public record VoterState(
     }
 
     /// Returns the state of this voter after an operator has discarded its log.
+    ///
+    /// The forgotten term belongs to the discarded history. The kept history may be in an earlier
+    /// term, and this voter must be able to follow its leader.
     public VoterState withoutLog() {
-        return new VoterState(starts, peerStarts, true, forgottenTerm, new TreeMap<>());
+        return new VoterState(starts, peerStarts, true, 0, new TreeMap<>());
     }
 }
