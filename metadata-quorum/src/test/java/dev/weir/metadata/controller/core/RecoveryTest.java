@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportLogEnds;
 import dev.weir.metadata.controller.core.ControllerEvent.HeartbeatReceived;
+import dev.weir.metadata.controller.core.ControllerEvent.Identified;
 import dev.weir.metadata.controller.core.ControllerEvent.ProbeFinished;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamClosed;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamOpened;
@@ -92,20 +93,21 @@ class RecoveryTest {
 
     private UUID restartUncleanly(int node) {
         log.on(new StreamClosed(node, incarnation(node)));
-        var probe =
-                log.effects.stream()
-                        .filter(ControllerEffect.Probe.class::isInstance)
-                        .map(ControllerEffect.Probe.class::cast)
-                        .reduce((_, last) -> last)
-                        .orElseThrow();
+        var probe = lastEffect(ControllerEffect.Probe.class);
         var next = new UUID(500, node);
         var number =
                 log.image.brokers().broker(node).orElseThrow().registration().registrationNumber();
         log.submit(register(node, next, number, false, directory(node)));
+        var identify = lastEffect(ControllerEffect.Identify.class);
+        log.on(new Identified(identify.probeId(), new EndpointOccupant.Broker(next)));
         log.commitAll();
         log.on(new ProbeFinished(probe.probeId(), node, true));
         log.commitAll();
         return next;
+    }
+
+    private <T> T lastEffect(Class<T> type) {
+        return log.effects.stream().filter(type::isInstance).map(type::cast).toList().getLast();
     }
 
     private void beat(int node, long offset) {
