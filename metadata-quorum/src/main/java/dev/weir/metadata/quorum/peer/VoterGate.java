@@ -86,8 +86,8 @@ public final class VoterGate implements AutoCloseable {
     private volatile boolean isClosed;
     private volatile boolean hasLoggedOlderCopy;
 
-    /// Whether this process started as a node that waits to be added to the voters.
-    private volatile boolean isJoining;
+    /// Whether no configuration that this process has seen names it as a voter.
+    private volatile boolean isJoining = true;
 
     /// @param image this node's newest image
     /// @param history this node's image at an earlier offset
@@ -112,7 +112,6 @@ public final class VoterGate implements AutoCloseable {
     /// Begins the checks, once the Raft server has started.
     public void open(RaftServer.Division division) {
         var opened = new LocalLog(division, image, history);
-        isJoining = !opened.state().voters().containsKey(self);
         refresh(opened);
         log = opened;
         refresh(opened);
@@ -124,6 +123,9 @@ public final class VoterGate implements AutoCloseable {
         boolean isDurable = local.isDurable(state.last());
         boolean hasRecovered;
         synchronized (this) {
+            if (state.voters().containsKey(self)) {
+                isJoining = false;
+            }
             boolean wasStale = admission.isStale();
             admission.onOwnState(state, isDurable);
             hasRecovered = wasStale && !admission.isStale();

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.metadata.history.ImageAt;
+import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.quorum.MetadataQuorum;
+
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/// One gate over an empty Raft log whose set of voters the test controls.
+class VoterGateTest {
+
+    private static final int CLOSED_PORT = 9;
+
+    private static final RequestVoteRequestProto VOTE =
+            RequestVoteRequestProto.newBuilder().setCandidateTerm(1).build();
+
+    @TempDir private Path temporary;
+    private MetadataDirectory directory;
+    private RaftPeer self;
+    private VoterGate gate;
+    private volatile Supplier<List<RaftPeer>> voters = List::of;
+
+    @BeforeEach
+    void formatDirectory() {
+        MetadataQuorum.format(temporary, UUID.randomUUID(), 1);
+        directory = MetadataDirectory.open(temporary, 1, null);
+        self = peer(directory.identity().peerId(), CLOSED_PORT);
+    }
+
+    @AfterEach
+    void closeGate() {
+        gate.close();
+        directory.close();
+    }
+
+    @Test
+    void addedVoterRefusesLeaderThatItCannotCall() {
+        var leader = peer(name(2), CLOSED_PORT);
+        voters = () -> List.of(leader);
+        open(() -> ClusterImage.EMPTY);
+        assertThat(gate.admitsLeader(name(2), 1)).isTrue();
+
+        voters = () -> List.of(leader, self);
+        refresh();
+
+        assertThat(gate.admitsLeader(name(2), 1)).isFalse();
+    }
+
+    private void open(Supplier<ClusterImage> image) {
+        gate = new VoterGate(directory, image, _ -> new ImageAt.Unavailable(0, 0), (_, _) -> {});
+        gate.open(emptyLog(RaftServer.Division.class));
+    }
+
+    /// A vote request makes the gate read the Raft state on the calling thread.
+    private void refresh() {
+        var _ = gate.mayVote(name(2), VOTE);
+    }
+
+    /// Implements the Ratis interfaces that [LocalLog] reads.
+    private <T> T emptyLog(Class<T> type) {
+        return type.cast(
+                Proxy.newProxyInstance(
+                        type.getClassLoader(),
+                        new Class<?>[] {type},
+                        (_, method, _) ->
+                                switch (method.getName()) {
+                                    case "getCurrentPeers" -> voters.get();
+                                    case "getPreviousPeers" -> List.of();
+                                    case "isLeader" -> false;
+                                    case "getCurrentTerm" -> 0L;
+                                    case "getLastCommittedIndex", "getFlushIndex", "getSnapshotIndex" -> -1L;
+                                    case "get", "getLastEntryTermIndex", "getLatestSnapshot" -> null;
+                                    default -> emptyLog(method.getReturnType());
+                                }));
+    }
+
+    private static String name(int nodeId) {
+        return nodeId + "-" + new UUID(0, nodeId);
+    }
+
+    private static RaftPeer peer(String name, int port) {
+        return RaftPeer.newBuilder().setId(name).setAddress("127.0.0.1:" + port).build();
+    }
+}
