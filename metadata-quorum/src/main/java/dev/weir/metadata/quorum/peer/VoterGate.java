@@ -80,6 +80,10 @@ public final class VoterGate implements AutoCloseable {
     /// What Ratis knew of each follower when this voter last led.
     private final Map<String, FollowerInfo> followers = new ConcurrentHashMap<>();
 
+    /// Held from reading the Raft state until the core has it, so that an older state never
+    /// replaces a newer one. Taken before this object's monitor, and never under a lock of Ratis.
+    private final Object refreshLock = new Object();
+
     private final Map<String, PeerCaller> callers = new HashMap<>();
     private final VoterAdmission admission;
     private volatile @Nullable LocalLog log;
@@ -119,8 +123,13 @@ public final class VoterGate implements AutoCloseable {
 
     /// Passes this voter's Raft state to the core, and keeps one caller for each other voter.
     private void refresh(LocalLog local) {
-        var state = local.state();
-        boolean isDurable = local.isDurable(state.last());
+        synchronized (refreshLock) {
+            var state = local.state();
+            apply(local, state, local.isDurable(state.last()));
+        }
+    }
+
+    private void apply(LocalLog local, RaftState state, boolean isDurable) {
         boolean hasRecovered;
         synchronized (this) {
             if (state.voters().containsKey(self)) {

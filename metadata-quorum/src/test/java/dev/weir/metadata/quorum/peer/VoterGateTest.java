@@ -7,6 +7,8 @@ import dev.weir.metadata.history.ImageAt;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.peer.core.Divergence;
+import dev.weir.metadata.quorum.peer.core.VoterState;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
@@ -19,7 +21,13 @@ import org.junit.jupiter.api.io.TempDir;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// One gate over an empty Raft log whose set of voters the test controls.
@@ -60,6 +68,48 @@ class VoterGateTest {
         refresh();
 
         assertThat(gate.admitsLeader(name(2), 1)).isFalse();
+    }
+
+    @Test
+    void concurrentRefreshesKeepTheNewerVoterSet() throws InterruptedException {
+        // The gate reports a persisted divergence only while it counts that node as a voter.
+        var divergences = new TreeMap<>(Map.of(name(2), new Divergence(UUID.randomUUID(), "", true)));
+        new VoterStateFile(temporary)
+                .write(new VoterState(List.of(), new TreeMap<>(), false, 0, divergences));
+        // Status calls wait for the image, so they cause no further refresh.
+        var image = new CompletableFuture<ClusterImage>();
+        open(image::join);
+        var readStarted = new CompletableFuture<Boolean>();
+        var olderVoters = new CompletableFuture<List<RaftPeer>>();
+        try {
+            voters =
+                    () -> {
+                        readStarted.complete(true);
+                        return olderVoters.join();
+                    };
+            var older = Thread.ofPlatform().daemon().start(this::refresh);
+            await(readStarted::isDone);
+            voters = () -> List.of(self, peer(name(2), CLOSED_PORT));
+            var newer = Thread.ofPlatform().daemon().start(this::refresh);
+            await(() -> !newer.isAlive() || newer.getState() == Thread.State.BLOCKED);
+
+            olderVoters.complete(List.of());
+            older.join();
+            newer.join();
+
+            assertThat(gate.divergences()).containsOnlyKeys(2);
+        } finally {
+            olderVoters.complete(List.of());
+            image.complete(ClusterImage.EMPTY);
+        }
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (!condition.getAsBoolean()) {
+            assertThat(deadlineNs - System.nanoTime()).as("time left to wait").isPositive();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+        }
     }
 
     private void open(Supplier<ClusterImage> image) {
