@@ -5,7 +5,10 @@ import dev.weir.metadata.v1.VoterStatusRequest;
 import dev.weir.metadata.v1.VoterStatusResponse;
 
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,9 @@ import java.util.function.Function;
 final class PeerCaller implements AutoCloseable {
 
     static final long CALL_TIMEOUT_MS = 3_000;
+
+    /// How many calls in a row to a running voter must expire before it counts as unreachable.
+    private static final int EXPIRED_CALLS_MAX = 3;
 
     private static final long RETRY_MS_MIN = 50;
     private static final long RETRY_MS_MAX = 1_000;
@@ -45,6 +51,9 @@ final class PeerCaller implements AutoCloseable {
 
     /// Owned by the calling thread.
     private @Nullable ManagedChannel channel;
+
+    /// The calls in a row that expired on an established connection. Owned by the calling thread.
+    private long expiredCalls;
 
     /// @param address the voter's quorum address, `host:port`
     /// @param exchange makes one exchange through [#call]; must not throw
@@ -77,7 +86,7 @@ final class PeerCaller implements AutoCloseable {
 
     /// Makes one call. Only for the exchange function.
     ///
-    /// @throws org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException if the call fails
+    /// @throws StatusRuntimeException if the call fails
     VoterStatusResponse call(VoterStatusRequest request) {
         if (channel == null) {
             channel =
@@ -97,13 +106,27 @@ final class PeerCaller implements AutoCloseable {
                                     CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS),
                             request);
             hasFailed = false;
+            expiredCalls = 0;
             return response;
+        } catch (StatusRuntimeException e) {
+            // READY needs the HTTP/2 handshake, which only a running process completes.
+            boolean isRunning =
+                    e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
+                            && channel.getState(false) == ConnectivityState.READY;
+            expiredCalls = isRunning ? expiredCalls + 1 : 0;
+            throw e;
         } finally {
             if (hasFailed) {
                 // The next call connects again, without gRPC's backoff or a dead connection.
                 channel.enterIdle();
             }
         }
+    }
+
+    /// Returns whether the last call expired although the voter runs, and the next one is worth
+    /// waiting for. Only for the exchange function.
+    boolean isSlow() {
+        return expiredCalls > 0 && expiredCalls < EXPIRED_CALLS_MAX;
     }
 
     private void run() {

@@ -261,8 +261,10 @@ public final class VoterGate implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             LOG.debug("Failed to exchange status with voter {}", peer, e);
-            synchronized (this) {
-                admission.onUnreachable(peer);
+            if (!caller.isSlow()) {
+                synchronized (this) {
+                    admission.onUnreachable(peer);
+                }
             }
             tryRefresh(local);
             return Outcome.FAILED;

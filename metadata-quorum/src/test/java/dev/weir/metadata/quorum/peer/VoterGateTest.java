@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.metadata.history.ImageAt;
 import dev.weir.metadata.identity.MetadataDirectory;
@@ -9,23 +10,36 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.core.Divergence;
 import dev.weir.metadata.quorum.peer.core.VoterState;
+import dev.weir.metadata.v1.VoterStatusRequest;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -39,6 +53,7 @@ class VoterGateTest {
             RequestVoteRequestProto.newBuilder().setCandidateTerm(1).build();
 
     @TempDir private Path temporary;
+    private final List<Server> servers = new ArrayList<>();
     private MetadataDirectory directory;
     private RaftPeer self;
     private VoterGate gate;
@@ -54,6 +69,7 @@ class VoterGateTest {
     @AfterEach
     void closeGate() {
         gate.close();
+        servers.forEach(Server::shutdownNow);
         directory.close();
     }
 
@@ -73,7 +89,8 @@ class VoterGateTest {
     @Test
     void concurrentRefreshesKeepTheNewerVoterSet() throws InterruptedException {
         // The gate reports a persisted divergence only while it counts that node as a voter.
-        var divergences = new TreeMap<>(Map.of(name(2), new Divergence(UUID.randomUUID(), "", true)));
+        var divergences =
+                new TreeMap<>(Map.of(name(2), new Divergence(UUID.randomUUID(), "", true)));
         new VoterStateFile(temporary)
                 .write(new VoterState(List.of(), new TreeMap<>(), false, 0, divergences));
         // Status calls wait for the image, so they cause no further refresh.
@@ -102,6 +119,77 @@ class VoterGateTest {
             olderVoters.complete(List.of());
             image.complete(ClusterImage.EMPTY);
         }
+    }
+
+    @Test
+    @Tag("long")
+    void voteWaitsForThreeCallsToRunningVoterThatDoesNotRespond() throws IOException {
+        var confirming = openWithConfirmingVoter();
+        var calls = new AtomicInteger();
+        var slow = serve(3, calls::incrementAndGet, false);
+
+        voters = () -> List.of(self, confirming, slow);
+
+        await(() -> gate.mayVote(name(2), VOTE));
+        assertThat(calls).hasValueGreaterThanOrEqualTo(3);
+    }
+
+    /// The kernel accepts the connection, as it does for a stopped process.
+    @Test
+    @Tag("long")
+    void callWithoutHandshakeDoesNotCountAsSlow() throws IOException {
+        open(() -> ClusterImage.EMPTY);
+        try (var silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            var isSlow = new CompletableFuture<Boolean>();
+            try (var caller =
+                    new PeerCaller(
+                            "127.0.0.1:" + silent.getLocalPort(),
+                            through -> {
+                                var _ =
+                                        catchThrowable(
+                                                () ->
+                                                        through.call(
+                                                                VoterStatusRequest
+                                                                        .getDefaultInstance()));
+                                isSlow.complete(through.isSlow());
+                                return PeerCaller.Outcome.SETTLED;
+                            })) {
+                caller.start();
+                await(isSlow::isDone);
+            }
+
+            assertThat(isSlow).isCompletedWithValue(false);
+        }
+    }
+
+    /// A voter without the status service is trusted, so it completes a majority.
+    private RaftPeer openWithConfirmingVoter() throws IOException {
+        var confirming = serve(2, () -> {}, true);
+        voters = () -> List.of(self, confirming);
+        open(() -> ClusterImage.EMPTY);
+        await(() -> gate.mayVote(name(2), VOTE));
+        return confirming;
+    }
+
+    /// Starts a server that fails each status call as unimplemented, or never responds.
+    private RaftPeer serve(int nodeId, Runnable onCall, boolean responds) throws IOException {
+        var service =
+                ServerServiceDefinition.builder(VoterGate.SERVICE)
+                        .addMethod(
+                                VoterCodec.GET_STATUS,
+                                ServerCalls.asyncUnaryCall(
+                                        (_, observer) -> {
+                                            onCall.run();
+                                            if (responds) {
+                                                observer.onError(
+                                                        Status.UNIMPLEMENTED.asException());
+                                            }
+                                        }))
+                        .build();
+        var address = new InetSocketAddress("127.0.0.1", 0);
+        var server = NettyServerBuilder.forAddress(address).addService(service).build().start();
+        servers.add(server);
+        return peer(name(nodeId), server.getPort());
     }
 
     private static void await(BooleanSupplier condition) {
@@ -134,8 +222,12 @@ class VoterGateTest {
                                     case "getPreviousPeers" -> List.of();
                                     case "isLeader" -> false;
                                     case "getCurrentTerm" -> 0L;
-                                    case "getLastCommittedIndex", "getFlushIndex", "getSnapshotIndex" -> -1L;
-                                    case "get", "getLastEntryTermIndex", "getLatestSnapshot" -> null;
+                                    case "getLastCommittedIndex",
+                                            "getFlushIndex",
+                                            "getSnapshotIndex" ->
+                                            -1L;
+                                    case "get", "getLastEntryTermIndex", "getLatestSnapshot" ->
+                                            null;
                                     default -> emptyLog(method.getReturnType());
                                 }));
     }
