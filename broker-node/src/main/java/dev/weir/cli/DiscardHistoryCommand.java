@@ -90,9 +90,7 @@ final class DiscardHistoryCommand implements Callable<Integer> {
                     metadata,
                     config.nodeId(),
                     name,
-                    () ->
-                            DiscardedReplicas.discard(
-                                    directories, metadata, name, clusterId, config.nodeId()));
+                    () -> DiscardedReplicas.discard(directories, name, clusterId, config.nodeId()));
         }
         print(config, directories, replicas, name);
         return 0;

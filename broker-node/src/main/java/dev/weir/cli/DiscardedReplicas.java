@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.lifecycle.DuplicateMarker;
 import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.replica.storage.DataDirectory;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// Moves everything in a stopped node's data directories into a subdirectory of each, and gives
-/// each directory a new id, so that the cluster treats it as an empty replacement disk (ADR 0024).
-/// Nothing is deleted.
+/// Moves the replicas and state files in a stopped node's data directories into a subdirectory of
+/// each, and gives each directory a new id, so that the cluster treats it as an empty replacement
+/// disk (ADR 0024). Other files stay where they are, and nothing is deleted.
 final class DiscardedReplicas {
 
     /// The prefix of the subdirectories' names.
@@ -33,18 +35,14 @@ final class DiscardedReplicas {
     /// be repeated.
     ///
     /// @param directories the data directories, the main one first
-    /// @param metadata the metadata directory, which stays where it is
     /// @param name the name of the new subdirectories; begins with [#PREFIX]
     /// @throws dev.weir.log.LogException a directory is in use or cannot be written
-    static void discard(
-            List<Path> directories, Path metadata, String name, UUID clusterId, int nodeId) {
+    static void discard(List<Path> directories, String name, UUID clusterId, int nodeId) {
         var disk = new RealDisk();
-        var kept = new ArrayList<>(directories);
-        kept.add(metadata);
         var locks = new ArrayList<Disk.Lock>();
         try {
             directories.forEach(directory -> locks.add(disk.lock(directory)));
-            directories.forEach(directory -> moveContents(disk, directory, name, kept));
+            directories.forEach(directory -> moveContents(disk, directory, name));
             for (var directory : directories.reversed()) {
                 new DirectoryIdentity(clusterId, nodeId, UUID.randomUUID())
                         .writeTo(disk, directory);
@@ -54,7 +52,7 @@ final class DiscardedReplicas {
         }
     }
 
-    private static void moveContents(Disk disk, Path directory, String name, List<Path> kept) {
+    private static void moveContents(Disk disk, Path directory, String name) {
         var target = directory.resolve(name);
         disk.createDirectories(target);
         var identity = directory.resolve(DirectoryIdentity.FILE);
@@ -63,21 +61,12 @@ final class DiscardedReplicas {
             disk.syncDirectory(directory);
         }
         for (var entry : disk.list(directory)) {
-            if (!stays(entry, kept)) {
+            if (DataDirectory.isOwnEntry(name(entry)) || name(entry).equals(DuplicateMarker.FILE)) {
                 disk.rename(entry, target.resolve(name(entry)));
             }
         }
         disk.syncDirectory(target);
         disk.syncDirectory(directory);
-    }
-
-    private static boolean stays(Path entry, List<Path> kept) {
-        var name = name(entry);
-        var path = entry.toAbsolutePath().normalize();
-        return name.startsWith(PREFIX)
-                || name.startsWith(".")
-                || name.equals("lost+found")
-                || kept.stream().anyMatch(one -> one.toAbsolutePath().normalize().startsWith(path));
     }
 
     private static String name(Path entry) {

@@ -7,6 +7,7 @@ import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.checkpoint.FailedMarker;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.RunningMarker;
 import dev.weir.log.disk.Disk;
@@ -75,6 +76,21 @@ public final class DataDirectory implements AutoCloseable {
     private static final Set<String> OF_NOBODY =
             Set.of("lost+found", DirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
 
+    private static final String KNOWN_TIME_FILE = "known-time";
+
+    /// The files that a directory has beside those of its partitions.
+    private static final Set<String> OWN_FILES =
+            Set.of(
+                    DirectoryIdentity.FILE,
+                    RunningMarker.FILE,
+                    FailedMarker.FILE,
+                    FailedMarker.UNPROVEN,
+                    OffsetCheckpoint.HIGH_WATERMARK_FILE,
+                    OffsetCheckpoint.RECOVERY_POINT_FILE,
+                    KnownDirectories.FILE,
+                    MetadataOrigin.FILE,
+                    KNOWN_TIME_FILE);
+
     private final LogDirectory directory;
     private final RunningMarker marker;
     private final OffsetCheckpoint highWatermarks;
@@ -121,7 +137,7 @@ public final class DataDirectory implements AutoCloseable {
                         lastStop(marker),
                         directory.isUnproven(),
                         marker.markStarted(environment.incarnation()));
-        knownTime = new CheckpointFile(disk, config.path(), "known-time", "TIME", 1);
+        knownTime = new CheckpointFile(disk, config.path(), KNOWN_TIME_FILE, "TIME", 1);
         clock =
                 new ClockWatch(
                         readKnownTime(),
@@ -228,6 +244,18 @@ public final class DataDirectory implements AutoCloseable {
             }
         }
         identity.writeTo(disk, path);
+    }
+
+    /// Returns whether the storage engine creates an entry of this name in a data directory: a
+    /// partition, also a quarantined or deleted one, or a state file. The lock file is excluded.
+    public static boolean isOwnEntry(String name) {
+        int dot = name.indexOf('.');
+        return PartitionId.ofDirectoryName(dot < 0 ? name : name.substring(0, dot)).isPresent()
+                || OWN_FILES.stream()
+                        .anyMatch(
+                                file ->
+                                        name.equals(file)
+                                                || name.equals(file + CheckpointFile.TMP_SUFFIX));
     }
 
     /// Reads whose directory it is, without locking it.

@@ -19,6 +19,8 @@ import java.util.UUID;
 /// @param orphans partitions that were created under other metadata
 record MetadataOrigin(UUID metadataId, long offset, Set<PartitionId> orphans) {
 
+    static final String FILE = "metadata-origin";
+
     private static final int HEADER_BYTES = 24;
     private static final int ORPHAN_BYTES = 20;
 
@@ -59,6 +61,6 @@ record MetadataOrigin(UUID metadataId, long offset, Set<PartitionId> orphans) {
     }
 
     private static CheckpointFile file(LogDirectory directory) {
-        return new CheckpointFile(directory.disk(), directory.path(), "metadata-origin", "ORIG", 1);
+        return new CheckpointFile(directory.disk(), directory.path(), FILE, "ORIG", 1);
     }
 }
