@@ -90,8 +90,8 @@ public final class LoopbackCheck {
                 .findFirst();
     }
 
-    /// Whether an address belongs to another machine. A name that does not resolve is assumed to.
-    /// May block on DNS.
+    /// Whether an address belongs to another machine. False for a name that does not resolve,
+    /// because it may be this machine's. May block on DNS.
     public static boolean isRemote(HostPort peer) {
         if (peer.isLoopback()) {
             return false;
@@ -102,7 +102,8 @@ public final class LoopbackCheck {
                     && !address.isAnyLocalAddress()
                     && NetworkInterface.getByInetAddress(address) == null;
         } catch (UnknownHostException e) {
-            return true;
+            LOG.debug("Failed to resolve the peer {}", peer, e);
+            return false;
         } catch (SocketException e) {
             LOG.debug("Failed to list the network interfaces", e);
             return false;

@@ -51,6 +51,12 @@ class LoopbackCheckTest {
     }
 
     @Test
+    void acceptsLoopbackWhenAPeerDoesNotResolve() {
+        // A label has at most 63 characters, so the lookup fails without a query.
+        check("quorum.voters", voter("x".repeat(64) + ".invalid"));
+    }
+
+    @Test
     void describesHostThatResolvesToLoopback() {
         // This number is another spelling of 127.0.1.1 and needs no resolver.
         assertThat(LoopbackCheck.misleadingName("key", new HostPort("2130706689", 9401)))
