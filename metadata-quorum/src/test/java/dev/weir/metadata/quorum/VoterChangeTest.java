@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -220,12 +221,21 @@ class VoterChangeTest {
     /// As an operator would: again while the leader has not heard of a live voter for a moment.
     private List<QuorumVoter> change(VoterCommand command) {
         var changed = new AtomicReference<List<QuorumVoter>>(List.of());
-        Await.until("the voters change: " + command, () -> isChanged(command, changed));
+        var wasUnknown = new AtomicBoolean();
+        Await.until("the voters change: " + command, () -> isChanged(command, changed, wasUnknown));
         return changed.get();
     }
 
-    private boolean isChanged(VoterCommand command, AtomicReference<List<QuorumVoter>> changed) {
-        return switch (cluster.decide(command)) {
+    private boolean isChanged(
+            VoterCommand command,
+            AtomicReference<List<QuorumVoter>> changed,
+            AtomicBoolean wasUnknown) {
+        return switch (cluster.leader().submit(command)) {
+            case CommandOutcome.NotController _ -> false;
+            case CommandOutcome.Unknown _ -> {
+                wasUnknown.set(true);
+                yield false;
+            }
             case CommandOutcome.Committed(CommandResult.VotersNow(var voters), _) -> {
                 changed.set(voters);
                 yield true;
@@ -236,7 +246,7 @@ class VoterChangeTest {
                     false;
             // An earlier attempt with an unknown outcome may have removed the voter.
             case CommandOutcome.Refused(var refusal, _)
-                    when refusal.code() == Code.UNKNOWN_VOTER -> {
+                    when refusal.code() == Code.UNKNOWN_VOTER && wasUnknown.get() -> {
                 changed.set(
                         cluster.leader().quorum().voters().stream().map(cluster::voter).toList());
                 yield true;
