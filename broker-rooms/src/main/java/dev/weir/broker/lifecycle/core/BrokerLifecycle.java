@@ -64,7 +64,7 @@ public final class BrokerLifecycle {
     /// When to ask again; [Long#MAX_VALUE] while an answer is awaited.
     private long retryAtMs = Long.MAX_VALUE;
 
-    private long startedMs;
+    private long waitingSinceMs;
     private long nextNoticeMs;
     private String waitingFor = "the controller has not answered yet";
     private long nextBeatMs;
@@ -145,9 +145,14 @@ public final class BrokerLifecycle {
     }
 
     private void start(long nowMs, List<LifecycleEffect> effects) {
-        startedMs = nowMs;
-        nextNoticeMs = nowMs + settings.silenceMs() / 5;
+        beginWaiting(nowMs);
         ask(nowMs, effects);
+    }
+
+    /// Notices count from the start of the process, or from when it was last fenced.
+    private void beginWaiting(long nowMs) {
+        waitingSinceMs = nowMs;
+        nextNoticeMs = nowMs + settings.silenceMs() / 5;
     }
 
     private void ask(long nowMs, List<LifecycleEffect> effects) {
@@ -293,6 +298,9 @@ public final class BrokerLifecycle {
             var nowLive = !self.orElseThrow().isFenced();
             if (nowLive != isLive) {
                 isLive = nowLive;
+                if (!isLive) {
+                    beginWaiting(nowMs);
+                }
                 effects.add(new LifecycleEffect.LivenessChanged(nowLive));
             }
         } else if (!stop.isBegun()) {
@@ -344,7 +352,7 @@ public final class BrokerLifecycle {
         boolean isStarting = !stop.isBegun() && phase != Phase.EXPELLED && !isLive;
         if (isStarting && nowMs >= nextNoticeMs) {
             nextNoticeMs = nowMs + settings.silenceMs();
-            effects.add(new LifecycleEffect.Waiting(waitingFor, nowMs - startedMs));
+            effects.add(new LifecycleEffect.Waiting(waitingFor, nowMs - waitingSinceMs));
         }
     }
 

@@ -178,6 +178,22 @@ class BrokerLifecycleTest {
     }
 
     @Test
+    void waitingNoticeCountsFromFencing() {
+        script.register();
+        script.apply(new BrokerUnfenced(NODE, script.number(NODE)));
+        script.follow();
+        script.pass(30_000);
+
+        script.apply(new BrokerFenced(NODE, script.number(NODE)));
+        script.follow();
+
+        assertThat(of(LifecycleEffect.Waiting.class, script.pass(500))).isEmpty();
+        assertThat(of(LifecycleEffect.Waiting.class, script.pass(5_000)))
+                .singleElement()
+                .satisfies(notice -> assertThat(notice.sinceMs()).isBetween(500L, 5_500L));
+    }
+
+    @Test
     void endsWhenTheControllerWillNeverHaveIt() {
         var asked = call(script.start());
         var registering =
