@@ -170,7 +170,7 @@ final class PlantedBugs {
                             "a log is cut where a disk has changed it",
                             "I Q",
                             "log-engine/src/main/java/dev/weir/log/recovery/LogRecovery.java",
-                            "if (request.mode() == RecoveryMode.KEEP_ALL) {\n"
+                            "if (!mayDiscard(row, scan)) {\n"
                                     + "            throw new LogException.CorruptLogException(\n"
                                     + "                    files.log(base),",
                             "if (request.mode() == null) {\n"

@@ -184,7 +184,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void keepsTheValidPrefixOnAnOperatorsOrder() {
+    void keepsTheValidPrefixWhenOtherReplicasHoldTheRest() {
         appendRecords(5);
         LogFixture.flush(log);
         directory.checkpoint();
@@ -197,7 +197,7 @@ class LogRecoveryTest {
                         directory,
                         LogFixture.PARTITION,
                         LogFixture.SMALL,
-                        RecoveryMode.KEEP_VALID_PREFIX,
+                        RecoveryMode.DROP_UNPROVEN,
                         0);
 
         assertThat(rules()).containsExactly("DURABLE_BYTES_DAMAGED");

@@ -98,8 +98,8 @@ public final class LogRecovery {
 
     /// Recovers. Waits for the disk.
     ///
-    /// @throws LogException.CorruptLogException if durable bytes are damaged and the mode is to
-    ///   keep all; nothing was changed
+    /// @throws LogException.CorruptLogException if durable bytes are damaged and the mode is not
+    ///   [RecoveryMode#DROP_UNPROVEN]; nothing was changed
     public static Outcome recover(PartitionFiles files, Request request) {
         return new LogRecovery(files, request).run();
     }
@@ -205,10 +205,7 @@ public final class LogRecovery {
     }
 
     private Action refused(long base, Row row, SegmentScan.Result scan, boolean gap) {
-        // The only copy keeps what follows a missing segment or an unreadable page, for a salvage.
-        boolean needsSalvage = gap || scan.hasUnreadableTail();
-        if (request.mode() == RecoveryMode.KEEP_ALL
-                || (needsSalvage && request.mode() == RecoveryMode.KEEP_VALID_PREFIX)) {
+        if (!mayDiscard(row, scan)) {
             throw new LogException.CorruptLogException(
                     files.log(base),
                     scan.end().position(),
@@ -218,12 +215,26 @@ public final class LogRecovery {
         return gap || row == Row.FOREIGN_SIDECAR || scan.isEmpty() ? Action.DROP : Action.CUT;
     }
 
+    /// A replica that may be the only copy keeps what follows the damage, for a salvage. The
+    /// exception is a readable tail above the recovery point: after a failed flush, a sealed
+    /// sidecar does not prove that its batches reached the disk.
+    private boolean mayDiscard(Row row, SegmentScan.Result scan) {
+        return switch (request.mode()) {
+            case KEEP_ALL -> false;
+            case KEEP_VALID_PREFIX ->
+                    row == Row.DURABLE_BYTES_DAMAGED
+                            && scan.end().offset() >= request.recoveryPoint()
+                            && !scan.hasUnreadableTail();
+            case DROP_UNPROVEN -> true;
+        };
+    }
+
     /// The end may not fall below what had been durable.
     private void refuseIfDurable(long end) {
         if (end >= request.recoveryPoint()) {
             return;
         }
-        if (request.mode() == RecoveryMode.KEEP_ALL) {
+        if (request.mode() != RecoveryMode.DROP_UNPROVEN) {
             throw new LogException.CorruptLogException(
                     files.directory(),
                     0,

@@ -7,9 +7,9 @@ public enum RecoveryMode {
     /// Refuse to open; nothing is changed. The default.
     KEEP_ALL,
 
-    /// After a failure of the directory, where this copy counts: keep every valid batch up to the
-    /// first bad one, and report it. What lies above the recovery point may be in memory only, and
-    /// is copied.
+    /// After a failure of the directory, where this copy counts: refuse damage below the recovery
+    /// point as [#KEEP_ALL] does. Above it, keep every valid batch up to the first bad one; those
+    /// may be in memory only, and are copied.
     KEEP_VALID_PREFIX,
 
     /// After a failure of the directory, where other replicas hold the rest: drop everything above

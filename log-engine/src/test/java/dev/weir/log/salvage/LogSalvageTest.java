@@ -12,6 +12,7 @@ import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.log.segment.SegmentFileName;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -262,9 +263,26 @@ class LogSalvageTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void recoveryAfterDiskFailureLeavesLogWithMissingSegmentToSalvage(int missing) {
+        assertSalvagedAfterDiskFailure(replicaWithout(missing));
+    }
+
     @Test
-    void recoveryAfterDiskFailureKeepsSegmentsAboveMissingOne() {
-        var disk = replicaWithout(0);
+    void recoveryAfterDiskFailureLeavesCorruptDurableBytesToSalvage() {
+        var disk = replicaWithout();
+        var first = segments.getFirst().file();
+        try (var file = disk.open(first)) {
+            file.write(file.sizeBytes() / 2, ByteBuffer.allocate(200));
+        }
+        // Without its sidecar, recovery reads the segment.
+        disk.delete(first.resolveSibling(SegmentFileName.of(0, SegmentFileName.SIDECAR)));
+
+        assertThat(assertSalvagedAfterDiskFailure(disk).endOffset()).isEqualTo(BATCHES);
+    }
+
+    private SalvagePlan assertSalvagedAfterDiskFailure(SimulatedDisk disk) {
         try (var directory = fixture.on(disk).open()) {
             var mode = RecoveryMode.KEEP_VALID_PREFIX;
             assertThatThrownBy(
@@ -274,7 +292,9 @@ class LogSalvageTest {
                     .isInstanceOf(LogException.CorruptLogException.class);
         }
 
-        assertServesAllButLost(disk, salvage(disk));
+        var plan = salvage(disk);
+        assertServesAllButLost(disk, plan);
+        return plan;
     }
 
     private SimulatedDisk replicaWithout(int... missing) {
