@@ -320,7 +320,9 @@ public final class NodeServices implements AutoCloseable {
                         new ExplainService(explain.countedBy(forNodes), survey.health()::health)
                                 .bindService(),
                         new NodeStorageGrpcHandler(
-                                        parts.storage(), new UnaryCalls("admin", admin, forNodes))
+                                        parts.storage(),
+                                        access,
+                                        new UnaryCalls("admin", admin, forNodes))
                                 .bindService(),
                         new NodeSurveyService(
                                         parts.identity().nodeId(),

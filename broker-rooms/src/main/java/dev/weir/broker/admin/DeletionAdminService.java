@@ -169,7 +169,7 @@ public final class DeletionAdminService {
         access.requireCluster(caller, allowsDeletion ? Operation.ALTER : Operation.DESCRIBE);
         ConfigAdmin.requireBroker(metadata.image(), nodeId);
         return nodes.of(nodeId, caller.timeLeftMs(StreamTimers.nowMs(), ApiLimits.ACK_TIMEOUT_MS))
-                .orphans(topicIds, allowsDeletion)
+                .orphans(topicIds, allowsDeletion, caller.principal())
                 .exceptionally(
                         failure -> {
                             throw new ApiException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.security.Principal;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuestion;
@@ -94,7 +95,8 @@ public record LocalStorage(DataDirectories data, Runnable onOrphansDeleted) impl
     }
 
     @Override
-    public CompletableFuture<List<OrphanedPartition>> orphans(Set<UUID> topicIds, boolean deletes) {
+    public CompletableFuture<List<OrphanedPartition>> orphans(
+            Set<UUID> topicIds, boolean deletes, Principal principal) {
         // The deletion waits for the disk, which the threads of admin calls must not.
         return CompletableFuture.supplyAsync(
                 () -> selectOrphans(topicIds, deletes), Thread::startVirtualThread);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.security.Principal;
 import dev.weir.replica.storage.OrphanedPartition;
 
 import java.util.List;
@@ -22,8 +23,10 @@ public interface NodeStorage {
     /// Lists the node's orphaned partitions, and optionally deletes them durably.
     ///
     /// @param topicIds the topics to select; empty selects all
+    /// @param principal the caller, whom another node authorizes again
     /// @return the selected partitions; fails if the node does not respond or its disk fails
-    CompletableFuture<List<OrphanedPartition>> orphans(Set<UUID> topicIds, boolean deletes);
+    CompletableFuture<List<OrphanedPartition>> orphans(
+            Set<UUID> topicIds, boolean deletes, Principal principal);
 
     /// Gives access to the storage of any node.
     @FunctionalInterface

@@ -9,6 +9,8 @@ import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.broker.admin.DeletionEstimate;
 import dev.weir.broker.admin.NodeStorage;
 import dev.weir.broker.grpc.UnaryCalls;
+import dev.weir.broker.security.Access;
+import dev.weir.broker.security.Authorizer.Operation;
 
 import io.grpc.stub.StreamObserver;
 
@@ -19,10 +21,12 @@ public final class NodeStorageGrpcHandler
         extends NodeStorageServiceGrpc.NodeStorageServiceImplBase {
 
     private final NodeStorage storage;
+    private final Access access;
     private final UnaryCalls calls;
 
-    public NodeStorageGrpcHandler(NodeStorage storage, UnaryCalls calls) {
+    public NodeStorageGrpcHandler(NodeStorage storage, Access access, UnaryCalls calls) {
         this.storage = storage;
+        this.access = access;
         this.calls = calls;
     }
 
@@ -53,10 +57,12 @@ public final class NodeStorageGrpcHandler
             StreamObserver<DeleteOrphanedPartitionsResponse> observer) {
         calls.answer(
                 observer,
-                _ ->
-                        storage.orphans(
-                                        DeletionMessages.topicIds(request),
-                                        request.getAllowDeletion())
-                                .thenApply(DeletionMessages::orphans));
+                caller -> {
+                    boolean deletes = request.getAllowDeletion();
+                    access.requireCluster(caller, deletes ? Operation.ALTER : Operation.DESCRIBE);
+                    return storage.orphans(
+                                    DeletionMessages.topicIds(request), deletes, caller.principal())
+                            .thenApply(DeletionMessages::orphans);
+                });
     }
 }

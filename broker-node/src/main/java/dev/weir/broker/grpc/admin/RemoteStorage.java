@@ -40,6 +40,7 @@ public record RemoteStorage(PeerChannels peers, int nodeId, long timeoutMs) impl
                         .addAllPartitions(queries.stream().map(DeletionMessages::query).toList())
                         .build();
         return this.<EstimateDeletionResponse>call(
+                        Principal.ANONYMOUS,
                         (stub, observer) -> stub.estimateDeletion(request, observer))
                 .thenApply(
                         response ->
@@ -53,7 +54,8 @@ public record RemoteStorage(PeerChannels peers, int nodeId, long timeoutMs) impl
     }
 
     @Override
-    public CompletableFuture<List<OrphanedPartition>> orphans(Set<UUID> topicIds, boolean deletes) {
+    public CompletableFuture<List<OrphanedPartition>> orphans(
+            Set<UUID> topicIds, boolean deletes, Principal principal) {
         var request =
                 DeleteOrphanedPartitionsRequest.newBuilder()
                         .setNodeId(nodeId)
@@ -61,11 +63,13 @@ public record RemoteStorage(PeerChannels peers, int nodeId, long timeoutMs) impl
                         .setAllowDeletion(deletes)
                         .build();
         return this.<DeleteOrphanedPartitionsResponse>call(
+                        principal,
                         (stub, observer) -> stub.deleteOrphanedPartitions(request, observer))
                 .thenApply(DeletionMessages::orphans);
     }
 
     private <T> CompletableFuture<T> call(
+            Principal principal,
             BiConsumer<NodeStorageServiceGrpc.NodeStorageServiceStub, StreamObserver<T>> method) {
         var channel = peers.to(nodeId);
         if (channel.isEmpty()) {
@@ -73,7 +77,7 @@ public record RemoteStorage(PeerChannels peers, int nodeId, long timeoutMs) impl
         }
         var stub =
                 NodeStorageServiceGrpc.newStub(channel.get())
-                        .withInterceptors(ForwardHeaders.marking(Principal.ANONYMOUS))
+                        .withInterceptors(ForwardHeaders.marking(principal))
                         .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
         var response = new CompletableFuture<T>();
         // The thread may be serving an unrelated call, whose end must not cancel this one.

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.admin.DeletionEstimate;
+import dev.weir.broker.admin.NodeStorage;
+import dev.weir.broker.admin.RetentionQuery;
+import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
+import dev.weir.broker.grpc.admin.RemoteStorage;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.security.Access;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Principal;
+import dev.weir.replica.storage.OrphanedPartition;
+
+import io.grpc.ServerInterceptors;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+class NodeStorageGrpcHandlerTest {
+
+    private static final Principal ADMIN = new Principal("admin");
+    private static final Principal VIEWER = new Principal("viewer");
+
+    private final List<Principal> deleters = new CopyOnWriteArrayList<>();
+
+    @Test
+    void orphansAreListedAndDeletedOnlyForAuthorizedPrincipals() throws IOException {
+        var access =
+                new Access(
+                        (principal, action) ->
+                                principal.equals(ADMIN)
+                                        || (principal.equals(VIEWER)
+                                                && action.operation() == Operation.DESCRIBE));
+        var handler =
+                new NodeStorageGrpcHandler(
+                        new Storage(),
+                        access,
+                        new UnaryCalls("admin", Runnable::run, RequestMeters.NONE));
+        var name = InProcessServerBuilder.generateName();
+        var server =
+                InProcessServerBuilder.forName(name)
+                        .addService(ServerInterceptors.intercept(handler, CallGuard.within()))
+                        .build()
+                        .start();
+        var channel = InProcessChannelBuilder.forName(name).build();
+        try {
+            var remote = new RemoteStorage(_ -> Optional.of(channel), 2, 60_000);
+
+            assertThatThrownBy(remote.orphans(Set.of(), false, Principal.ANONYMOUS)::join)
+                    .hasMessageContaining("PERMISSION_DENIED");
+            assertThatThrownBy(remote.orphans(Set.of(), true, VIEWER)::join)
+                    .hasMessageContaining("PERMISSION_DENIED");
+            assertThat(remote.orphans(Set.of(), false, VIEWER).join()).isEmpty();
+            assertThat(remote.orphans(Set.of(), true, ADMIN).join()).isEmpty();
+
+            assertThat(deleters).containsExactly(ADMIN);
+        } finally {
+            channel.shutdownNow();
+            server.shutdownNow();
+        }
+    }
+
+    private final class Storage implements NodeStorage {
+
+        @Override
+        public CompletableFuture<Map<Integer, DeletionEstimate>> estimate(
+                List<RetentionQuery> queries) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<List<OrphanedPartition>> orphans(
+                Set<UUID> topicIds, boolean deletes, Principal principal) {
+            if (deletes) {
+                deleters.add(principal);
+            }
+            return CompletableFuture.completedFuture(List.of());
+        }
+    }
+}
