@@ -126,6 +126,8 @@ public final class SalvageService {
                                                         "node " + leader + ": " + message(cause));
                                             })
                                     .thenCompose(_ -> elect(id, leader, caller))
+                                    .thenAccept(
+                                            done -> requireLeader(name, id, leader, done.result()))
                                     .thenApply(_ -> result);
                         });
     }
@@ -188,6 +190,27 @@ public final class SalvageService {
                         partitions, ControllerCommand.ElectionKind.UNCLEAN, OptionalInt.of(leader)),
                 CommandResult.Elected.class,
                 caller);
+    }
+
+    /// The election changes nothing if the partition already has a leader. That may be the rebuilt
+    /// replica, which the controller can elect as soon as its log is open.
+    private void requireLeader(
+            String name, PartitionId id, int node, CommandResult.Elected elected) {
+        var partition = new TopicPartition(id.topicId(), id.partition());
+        if (!elected.changed().contains(partition)
+                && metadata.image()
+                        .topics()
+                        .partition(partition)
+                        .filter(state -> state.isLedBy(node))
+                        .isEmpty()) {
+            throw failure(
+                    name,
+                    "node "
+                            + node
+                            + " rebuilt its log but was not elected, because another replica became"
+                            + " the leader or the partition changed; check it with 'weir explain"
+                            + " partition'");
+        }
     }
 
     private static String message(Throwable failure) {

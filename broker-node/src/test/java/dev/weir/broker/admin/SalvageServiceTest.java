@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.metadata.AssignedOffset;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.security.Access;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.TestCallers;
+import dev.weir.broker.security.TopicKey;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.salvage.LogSummary;
+import dev.weir.log.salvage.OffsetRange;
+import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.metadata.controller.BrokerSession;
+import dev.weir.metadata.controller.ControllerGateway;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.history.ImageAt;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.quorum.QuorumStatus;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.DeletedRecords;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.metadata.watch.ImageListener;
+import dev.weir.metadata.watch.MetadataWatch;
+import dev.weir.metadata.watch.Subscription;
+import dev.weir.replica.ReplicaSalvage;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+
+/// Tests a salvage on node 1 whose election comes after the partition got a leader.
+class SalvageServiceTest {
+
+    private static final UUID TOPIC = new UUID(1, 1);
+
+    @Test
+    void salvageFailsIfAnotherReplicaBecameLeaderFirst() {
+        assertThatThrownBy(salvageOvertakenBy(2)::join)
+                .cause()
+                .isInstanceOf(ApiException.class)
+                .hasMessageContaining("node 1 rebuilt its log but was not elected");
+    }
+
+    @Test
+    void salvageSucceedsIfRebuiltReplicaBecameLeaderFirst() {
+        assertThat(salvageOvertakenBy(1).join().plan().nodeId()).isEqualTo(1);
+    }
+
+    private static CompletableFuture<SalvageService.Result> salvageOvertakenBy(int leader) {
+        var cluster = new Cluster(leader);
+        return new SalvageService(
+                        cluster,
+                        new Access(Authorizer.ALLOW_ALL),
+                        new Changes(cluster, new AssignedOffset()))
+                .salvage(
+                        new PartitionKey(new TopicKey.ById(TOPIC), 0),
+                        true,
+                        true,
+                        TestCallers.ANONYMOUS,
+                        (_, _, _) -> new DamagedReplica())
+                .toCompletableFuture();
+    }
+
+    private static ClusterImage imageLedBy(OptionalInt leader) {
+        var directories = List.of(new UUID(9, 1), new UUID(9, 2));
+        var endpoint = new Endpoint("localhost", 1);
+        var registration =
+                new BrokerRegistration(
+                        1,
+                        new UUID(5, 1),
+                        1,
+                        endpoint,
+                        endpoint,
+                        Optional.empty(),
+                        directories.subList(0, 1),
+                        1,
+                        1);
+        var state =
+                new PartitionState(
+                        List.of(1, 2),
+                        directories,
+                        List.of(1, 2),
+                        List.of(),
+                        List.of(),
+                        leader,
+                        0,
+                        0,
+                        false,
+                        DeletedRecords.NONE);
+        return ClusterImage.EMPTY.with(
+                List.of(
+                        new BrokerRegistered(registration),
+                        new BrokerUnfenced(1, 1),
+                        new TopicCreated(TOPIC, "t"),
+                        new PartitionCreated(TOPIC, 0, state)));
+    }
+
+    private static final class DamagedReplica implements ReplicaSalvage {
+
+        @Override
+        public CompletableFuture<Scan> scan() {
+            var log =
+                    new LogSummary(
+                            "t-0",
+                            0,
+                            9,
+                            LeaderEpochHistory.empty(),
+                            List.of(new OffsetRange(3, 9)));
+            return CompletableFuture.completedFuture(new Scan(true, List.of(log)));
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> read(String directory, OffsetRange range) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<Void> rebuild(
+                int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
+            return CompletableFuture.completedFuture(null);
+        }
+    }
+
+    /// Elects a leader just before the salvage's election, which then changes nothing.
+    private static final class Cluster implements MetadataSource, ControllerGateway {
+
+        private final int leader;
+        private ClusterImage image = imageLedBy(OptionalInt.empty());
+
+        Cluster(int leader) {
+            this.leader = leader;
+        }
+
+        @Override
+        public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
+            image = imageLedBy(OptionalInt.of(leader));
+            return CompletableFuture.completedStage(
+                    new CommandOutcome.Committed(new CommandResult.Elected(new TreeSet<>()), 0));
+        }
+
+        @Override
+        public ClusterImage image() {
+            return image;
+        }
+
+        @Override
+        public ControllerGateway gateway() {
+            return this;
+        }
+
+        @Override
+        public BrokerSession openSession(int nodeId, UUID incarnation) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletionStage<ClusterImage> imageAtLeast(long offset) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Subscription subscribe(ImageListener listener) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public MetadataWatch watch(OptionalLong fromOffset, Runnable signal) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletionStage<ImageAt> imageAt(long offset) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public QuorumStatus status() {
+            throw new UnsupportedOperationException();
+        }
+    }
+}
