@@ -168,6 +168,7 @@ final class LocalPartitions implements PartitionRegistry {
         applying.lock();
         try {
             apply(changes);
+            strays.seen(assigned.keySet(), metadataOffset);
         } finally {
             applying.unlock();
         }
@@ -193,7 +194,6 @@ final class LocalPartitions implements PartitionRegistry {
             prove();
             opened.forEach(starting -> starting.join().now());
         }
-        strays.seen(assigned.keySet());
     }
 
     private void prove() {

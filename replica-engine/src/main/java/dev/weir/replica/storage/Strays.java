@@ -50,6 +50,9 @@ final class Strays {
     /// Hash of the assigned partitions, now and when the origin was last written.
     private int assignedHash;
 
+    /// Offset of the image that `assignedHash` is from.
+    private long assignedOffset;
+
     private OptionalInt recordedHash = OptionalInt.empty();
 
     /// @param inOtherDirectory whether the node has the partition, but not in this directory
@@ -75,7 +78,8 @@ final class Strays {
     /// An image was applied that counts.
     ///
     /// @param assigned all partitions that it gives this node
-    synchronized void seen(Set<PartitionId> assigned) {
+    /// @param metadataOffset the offset of that image
+    synchronized void seen(Set<PartitionId> assigned, long metadataOffset) {
         if (!looked) {
             looked = true;
             for (var id : onDisk()) {
@@ -98,6 +102,7 @@ final class Strays {
         firstSeenMs.keySet().removeIf(inOtherDirectory);
         orphans.retainAll(firstSeenMs.keySet());
         assignedHash = assigned.hashCode();
+        assignedOffset = metadataOffset;
     }
 
     /// Whether [#recordOrigin] has anything to do.
@@ -116,12 +121,15 @@ final class Strays {
         }
         classify(metadataId, registrationOffset);
         int hash;
+        long originOffset;
         Set<PartitionId> kept;
         synchronized (this) {
             hash = assignedHash;
+            // The supplier learns of an image only after its assignments were passed to seen().
+            originOffset = Math.max(assignedOffset, offset.getAsLong());
             kept = new TreeSet<>(orphans);
         }
-        new MetadataOrigin(metadataId, offset.getAsLong(), kept).write(directory);
+        new MetadataOrigin(metadataId, originOffset, kept).write(directory);
         synchronized (this) {
             recordedHash = OptionalInt.of(hash);
         }
@@ -133,7 +141,7 @@ final class Strays {
         }
         if (!looked) {
             // The images so far gave this directory no partition, so they were not passed to it.
-            seen(Set.of());
+            seen(Set.of(), registrationOffset);
         }
         var origin =
                 MetadataOrigin.read(directory)

@@ -415,6 +415,25 @@ class DataDirectoryTest {
     }
 
     @Test
+    void rollbackIsDetectedWhenOriginWasWrittenWhileAnImageWasApplied() {
+        try (var directory = formatted()) {
+            directory.registered(1);
+            directory.partitions().apply(20, assigned(2, 1, 0));
+            // The write that image 5 queued runs before image 20 is reported as followed.
+            directory.strays().recordOrigin(METADATA_ID, 1, () -> 5);
+            accepted(partition(directory, 0), "a");
+        }
+        try (var directory = open()) {
+            directory.registered(10);
+            directory.partitions().apply(10, assigned(2, 2, 1));
+            directory.strays().recordOrigin(METADATA_ID, 10, () -> 10);
+
+            assertThat(directory.strays().orphans())
+                    .contains(new OrphanedPartition(id(0), path().resolve(id(0).directoryName())));
+        }
+    }
+
+    @Test
     void keepsPendingQuarantinedLogOfOrphanUntilTheOrphanIsDeleted() throws IOException {
         try (var directory = formatted()) {
             directory.registered(1);
