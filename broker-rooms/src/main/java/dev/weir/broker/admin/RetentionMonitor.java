@@ -59,14 +59,16 @@ public final class RetentionMonitor {
                 unreported.isEmpty() ? differences(image) : Optional.empty());
     }
 
-    private static NodeProblem pending(List<Integer> unreported) {
+    static NodeProblem pending(List<Integer> unreported) {
         return new NodeProblem(
                 HealthCode.TOPIC_DEFAULTS_PENDING,
                 Severity.DEGRADED,
                 "default retention is suspended until node(s) %s have reported the topic defaults in their files"
                         .formatted(unreported),
-                "Start these nodes with this version. Retention that is set for a topic or with"
-                        + " 'weir cluster config' still applies.");
+                "Start these nodes with this version. If one will not return, remove it with 'weir"
+                        + " cluster remove-broker ID', which requires that it holds no replicas."
+                        + " Retention that is set for a topic or with 'weir cluster config' still"
+                        + " applies.");
     }
 
     private Optional<NodeProblem> differences(ClusterImage image) {

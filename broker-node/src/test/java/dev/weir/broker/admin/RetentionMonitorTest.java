@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+class RetentionMonitorTest {
+
+    @Test
+    void remedyForSuspendedRetentionCoversNodeThatNeverReturns() {
+        assertThat(RetentionMonitor.pending(List.of(3)).remedy())
+                .contains("weir cluster remove-broker", "weir cluster config");
+    }
+}
