@@ -352,7 +352,9 @@ public record BrokerConfigKey<T>(
                     "ms",
                     String.valueOf(7 * DAY_MS),
                     "How long a group's offsets are kept after its last member left and its last"
-                            + " commit. The same on every node.");
+                            + " commit. Set the same value on every node: each group's coordinator"
+                            + " applies its own file, so a lower value on one node deletes offsets"
+                            + " early.");
     public static final BrokerConfigKey<Integer> BATCH_MAX_BYTES =
             optional(
                     "batch.max.bytes",
