@@ -81,25 +81,7 @@ public record RemoteStorage(PeerChannels peers, int nodeId, long timeoutMs) impl
                         .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
         var response = new CompletableFuture<T>();
         // The thread may be serving an unrelated call, whose end must not cancel this one.
-        Context.ROOT.run(() -> method.accept(stub, new Observer<>(response)));
+        Context.ROOT.run(() -> method.accept(stub, new UnaryResponse<>(response)));
         return response;
-    }
-
-    private record Observer<T>(CompletableFuture<T> response) implements StreamObserver<T> {
-
-        @Override
-        public void onNext(T value) {
-            response.complete(value);
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            response.completeExceptionally(failure);
-        }
-
-        @Override
-        public void onCompleted() {
-            // The only response has arrived.
-        }
     }
 }

@@ -176,30 +176,12 @@ public final class ReplicaSalvageGrpcHandler
                             channel.get(), ForwardHeaders.marking(caller.principal()));
             long timeoutMs = caller.timeLeftMs(StreamTimers.nowMs(), maxMs);
             var options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
-            var response = new Response<R>(new CompletableFuture<>());
+            var response = new UnaryResponse<R>(new CompletableFuture<>());
             Context.ROOT.run(
                     () ->
                             ClientCalls.asyncUnaryCall(
                                     marked.newCall(method, options), request, response));
             return response.future();
-        }
-    }
-
-    private record Response<R>(CompletableFuture<R> future) implements StreamObserver<R> {
-
-        @Override
-        public void onNext(R response) {
-            future.complete(response);
-        }
-
-        @Override
-        public void onError(Throwable cause) {
-            future.completeExceptionally(cause);
-        }
-
-        @Override
-        public void onCompleted() {
-            // The response has completed the future.
         }
     }
 }
