@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
@@ -55,10 +56,12 @@ class SimulatorTest {
         holdsInEverySeed(Scenario.VOTERS, 100);
     }
 
-    /// In this seed a discarded voter had recovered in a later term than the kept history has.
-    @Test
-    void discardedVoterFollowsALeaderOfAnEarlierTerm() {
-        assertThat(Scenario.VOTERS.run(2034, false).violation()).isNull();
+    /// In 2034 a discarded voter had recovered in a later term than the kept history has. In the
+    /// others a stale voter of five relied on a restored voter that had not yet been found stale.
+    @ParameterizedTest
+    @ValueSource(longs = {2034, 13018, 13246})
+    void voterSeedsThatFoundBugsHold(long seed) {
+        assertThat(Scenario.VOTERS.run(seed, false).violation()).isNull();
     }
 
     /// Continues after the seeds of the tests above.

@@ -67,6 +67,7 @@ final class VoterCodec {
                         .setStart(status.start().toString())
                         .addAllStarts(texts(status.starts()))
                         .setStale(status.isStale())
+                        .setCurrent(status.isCurrent())
                         .setTerm(raft.term())
                         .setLeader(raft.isLeader())
                         .setLastTerm(raft.last().term())
@@ -83,6 +84,7 @@ final class VoterCodec {
                 UUID.fromString(response.getStart()),
                 ids(response.getStartsList()),
                 response.getStale(),
+                response.getCurrent(),
                 new RaftState(
                         response.getTerm(),
                         response.getLeader(),

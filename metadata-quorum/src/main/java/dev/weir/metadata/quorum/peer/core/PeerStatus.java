@@ -10,6 +10,8 @@ import java.util.UUID;
 /// @param start the id of the responding process
 /// @param starts the starts that its disk accounts for, `start` included
 /// @param isStale whether it knows that its disk is stale
+/// @param isCurrent whether a majority has persisted its start without finding its disk stale. A
+///   process that has just started is neither stale nor current.
 /// @param raft its Raft state
 /// @param callerStart the latest start of the caller that it has persisted
 /// @param divergence its own finding that the caller's log contradicts its log
@@ -17,6 +19,7 @@ public record PeerStatus(
         UUID start,
         List<UUID> starts,
         boolean isStale,
+        boolean isCurrent,
         RaftState raft,
         Optional<UUID> callerStart,
         Optional<Divergence> divergence) {

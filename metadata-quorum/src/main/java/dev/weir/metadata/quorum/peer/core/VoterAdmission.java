@@ -41,7 +41,8 @@ public final class VoterAdmission {
     /// The latest response of each voter.
     private final SortedMap<String, PeerStatus> statuses = new TreeMap<>();
 
-    /// The first response of each voter's latest process since this disk was found to be stale.
+    /// One response of each voter's latest process since this disk was found to be stale: the first
+    /// in which that voter was current, or else the latest.
     private final Map<String, PeerStatus> witnesses = new TreeMap<>();
 
     /// The voters that have responded, or whose call has failed, at least once.
@@ -99,6 +100,7 @@ public final class VoterAdmission {
                 start,
                 starts,
                 isStale,
+                !isStale && isConfirmedByMajority(),
                 raft,
                 Optional.ofNullable(peerStarts.get(caller)),
                 Optional.ofNullable(divergences.get(caller)).filter(Divergence::isOwn));
@@ -133,7 +135,10 @@ public final class VoterAdmission {
         status.callerStart().ifPresent(ownStart -> onOwnStart(peer, ownStart));
         if (isStale) {
             witnesses.merge(
-                    peer, status, (first, now) -> first.start().equals(now.start()) ? first : now);
+                    peer,
+                    status,
+                    (first, now) ->
+                            first.isCurrent() && first.start().equals(now.start()) ? first : now);
         }
     }
 
@@ -272,7 +277,7 @@ public final class VoterAdmission {
         long current =
                 others.stream()
                         .map(witnesses::get)
-                        .filter(status -> status != null && !status.isStale())
+                        .filter(status -> status != null && status.isCurrent())
                         .count();
         return current > voters - majority
                 ? List.of()
