@@ -36,6 +36,7 @@ public enum FindingCode {
     RECORD_NOT_WRITTEN,
     RECORD_DAMAGED,
     RECORD_DELETED,
+    RECORD_MISSING,
 
     GROUP_HEALTHY,
     GROUP_UNKNOWN,

@@ -36,7 +36,11 @@ public final class RecordFindings {
                                     at
                                             + " is a control batch's: it marks the end of a"
                                             + " transaction, and no consumer is given it"));
-            case OffsetContent.Compacted(long next) -> List.of(compacted(facts, at, next));
+            case OffsetContent.Compacted(long next) ->
+                    List.of(
+                            isCompacted(facts)
+                                    ? compacted(facts, at, next)
+                                    : missing(facts, at, next));
             case OffsetContent.Removed(long start) ->
                     List.of(
                             offset < facts.state().deleted().endOffset()
@@ -109,6 +113,19 @@ public final class RecordFindings {
         return waitsFor.isEmpty()
                 ? "it is being committed this moment"
                 : "it waits for " + Words.nodes(waitsFor);
+    }
+
+    private static boolean isCompacted(PartitionFacts facts) {
+        return facts.setting(ConfigKeys.CLEANUP_POLICY).value().contains("compact");
+    }
+
+    private static Finding missing(PartitionFacts facts, String at, long next) {
+        var text =
+                "the log has no record at %s: 'weir topic salvage' gave it up or skipped it, or the"
+                        + " topic was compacted earlier; the log continues at offset %d or above";
+        return Finding.of(FindingCode.RECORD_MISSING, List.of(), text.formatted(at, next))
+                .decidedBy(List.of(facts.setting(ConfigKeys.CLEANUP_POLICY)))
+                .measuring(Measure.OFFSET, next);
     }
 
     private static Finding compacted(PartitionFacts facts, String at, long next) {

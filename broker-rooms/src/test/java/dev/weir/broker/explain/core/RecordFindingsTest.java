@@ -100,6 +100,14 @@ class RecordFindingsTest {
     }
 
     @Test
+    void gapInATopicThatIsNotCompactedIsReportedAsMissing() {
+        var finding = only(50, new OffsetContent.Compacted(57));
+
+        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_MISSING);
+        assertThat(finding.measures()).isEqualTo(Map.of(Measure.OFFSET, 57L));
+    }
+
+    @Test
     void whatCompactionRemovedIsNamedWithThePolicy() {
         scene.set(new ConfigScope.Topic(Scene.TOPIC), "cleanup.policy", "compact");
 
