@@ -121,9 +121,13 @@ public final class RecordFindings {
 
     private static Finding missing(PartitionFacts facts, String at, long next) {
         var text =
-                "the log has no record at %s: 'weir topic salvage' gave it up or skipped it, or the"
-                        + " topic was compacted earlier; the log continues at offset %d or above";
-        return Finding.of(FindingCode.RECORD_MISSING, List.of(), text.formatted(at, next))
+                "the log has no record at "
+                        + at
+                        + ": 'weir topic salvage' gave it up or skipped it, or the topic was"
+                        + " compacted earlier; the log continues at offset "
+                        + next
+                        + " or above";
+        return Finding.of(FindingCode.RECORD_MISSING, List.of(), text)
                 .decidedBy(List.of(facts.setting(ConfigKeys.CLEANUP_POLICY)))
                 .measuring(Measure.OFFSET, next);
     }
