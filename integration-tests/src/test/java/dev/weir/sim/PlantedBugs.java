@@ -51,7 +51,7 @@ final class PlantedBugs {
                             "if (committed.isr().isEmpty()) {"),
                     inReplica(
                             "a diverged log is taken for the leader's",
-                            "A2 B1 B2",
+                            "A2 B1 B2 Q",
                             "LogComparison",
                             "return end.leaderEpoch() == lastEpoch && fetchOffset <="
                                     + " end.endOffset()",
@@ -164,8 +164,8 @@ final class PlantedBugs {
                             "damage is mended with itself",
                             "M",
                             "log-engine/src/main/java/dev/weir/log/recovery/LogScrub.java",
-                            "var copy = copy(part).orElse(null);",
-                            "var copy = copy(part).isEmpty() ? null : buffer.duplicate();"),
+                            "? copy(part).filter(",
+                            "? copy(part).map(it -> buffer.duplicate()).filter("),
                     new Plant(
                             "a log is cut where a disk has changed it",
                             "I Q",
