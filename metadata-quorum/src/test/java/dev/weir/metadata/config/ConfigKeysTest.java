@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 
 class ConfigKeysTest {
 
@@ -89,5 +90,39 @@ class ConfigKeysTest {
         assertThat(TopicRules.isFsync(IMAGE.configs(), TOPIC)).isTrue();
         assertThat(TopicRules.isFsync(relaxed.configs(), TOPIC)).isFalse();
         assertThat(TopicRules.isFsync(again.configs(), TOPIC)).isTrue();
+    }
+
+    @Test
+    void validatesTheLongestReplicaListOnASmallStack() throws Exception {
+        var replicas = "0:1" + ",0:1".repeat(1_000);
+        var task =
+                new FutureTask<>(
+                        () ->
+                                ConfigKeys.problem(
+                                        OF_TOPIC,
+                                        "leader.replication.throttled.replicas",
+                                        replicas));
+
+        Thread.ofPlatform().stackSize(160 << 10).start(task);
+
+        assertThat(task.get()).isEmpty();
+    }
+
+    @Test
+    void keepsWhatKafkasProgramsSetUnlessItWouldBeALie() {
+        assertThat(ConfigKeys.problem(OF_TOPIC, "compression.type", "lz4")).isEmpty();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "min.cleanable.dirty.ratio", "0.01")).isEmpty();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "min.cleanable.dirty.ratio", "2")).isPresent();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "leader.replication.throttled.replicas", "0:1,1:2"))
+                .isEmpty();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "remote.storage.enable", "false")).isEmpty();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "remote.storage.enable", "true").orElseThrow())
+                .contains("remote.storage.enable");
+        assertThat(ConfigKeys.problem(OF_TOPIC, "unclean.leader.election.enable", "true"))
+                .isPresent();
+        assertThat(ConfigKeys.problem(OF_TOPIC, "message.timestamp.type", "NoTime")).isPresent();
+        assertThat(ConfigKeys.kept())
+                .allSatisfy(key -> assertThat(key.problem(key.defaultText())).isEmpty())
+                .noneMatch(key -> ConfigKeys.all().contains(key));
     }
 }
