@@ -27,7 +27,7 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
     /// What other nodes may call.
     List<ServerServiceDefinition> services();
 
-    /// What a starting node waits for, in one line. May block for seconds.
+    /// Describes the condition that a starting node waits for, in one line. May block for seconds.
     String describe();
 
     /// Lets a controller on a node that does not get done with its work make way for another one.

@@ -5,7 +5,7 @@ import dev.weir.api.v1.SalvagePartitionResponse;
 
 import java.util.List;
 
-/// What [Admin#salvagePartition] did, or would do.
+/// The result or preview of [Admin#salvagePartition].
 ///
 /// @param nodeId the replica that rebuilds its log and becomes the leader
 /// @param nextOffset the offset that the next record gets
@@ -21,7 +21,7 @@ public record SalvageResult(
         long skippedOffsets,
         List<Integer> unavailableNodes) {
 
-    /// What a call is allowed to do.
+    /// The changes that a call may make.
     public enum Mode {
         /// Changes nothing.
         PREVIEW,

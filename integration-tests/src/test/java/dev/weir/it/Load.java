@@ -49,7 +49,7 @@ final class Load implements AutoCloseable {
         static final Pace DEFAULT = new Pace(1, Duration.ofMillis(4), Await.USUAL);
     }
 
-    /// What a load has observed.
+    /// The observations of a load.
     ///
     /// @param errors failures that clients reported to the application
     record Result(

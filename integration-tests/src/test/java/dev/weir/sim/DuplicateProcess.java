@@ -22,7 +22,7 @@ final class DuplicateProcess implements Engine.Process {
     private static final LifecycleSettings SETTINGS =
             new LifecycleSettings(100, 500, 50, 300, 1_000_000, 1_000, 8);
 
-    /// What the process has in common with the running node.
+    /// The identity that the process shares with the running node.
     enum Kind {
         /// The node id, with a newly formatted disk.
         SAME_ID,

@@ -4,7 +4,7 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What happened in a run of [VoterSimulation].
+/// Counts the events in a run of [VoterSimulation].
 final class VoterCounters extends Tally {
 
     long elections;

@@ -98,7 +98,7 @@ public interface Partition {
     /// The last published state. May lag the owner by the current turn.
     PartitionStatus status();
 
-    /// What the controller has to know about this replica.
+    /// This replica's condition, as reported to the controller.
     default Optional<PartitionStatus.Fault> fault() {
         return status().fault();
     }

@@ -16,7 +16,7 @@ import java.util.function.IntFunction;
 /// whose message names the cause.
 public interface ReplicaSalvage {
 
-    /// What a replica still holds.
+    /// The remaining contents of a replica.
     ///
     /// @param hasLostData whether its log is refused, or was quarantined and is not refilled yet
     /// @param logs its log and its pending quarantined logs

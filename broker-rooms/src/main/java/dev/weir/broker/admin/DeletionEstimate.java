@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-/// What stricter retention would delete. Records are counted as offsets, so the counts are upper
-/// bounds for a log that has been compacted.
+/// The data that stricter retention would delete. Records are counted as offsets, so the counts are
+/// upper bounds for a log that has been compacted.
 ///
 /// @param records deleted by the next retention check
 /// @param bytes the size of their segments on one replica

@@ -49,7 +49,7 @@ public final class SalvageService {
         ReplicaSalvage on(int nodeId, PartitionId partition, Caller caller);
     }
 
-    /// What a salvage does or would do.
+    /// The result or preview of a salvage.
     ///
     /// @param unavailableNodes the replicas that could not be scanned, ascending
     public record Result(SalvagePlan plan, List<Integer> unavailableNodes) {}

@@ -22,7 +22,7 @@ final class RepeatLimiter {
     /// Libraries may create any number of message templates.
     private static final int KINDS_MAX = 1_000;
 
-    /// What to do with an event.
+    /// The action to take for an event.
     enum Decision {
         WRITE,
         /// Write it, and say that more of its kind are suppressed.

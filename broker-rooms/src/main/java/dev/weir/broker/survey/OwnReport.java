@@ -49,7 +49,7 @@ public record OwnReport(
         GroupCoordinators groups,
         Traffic traffic) {
 
-    /// What takes longer is left out. Below the deadline of the node that asks.
+    /// Parts that take longer are omitted. It is below the requesting node's deadline.
     private static final long TIMEOUT_MS = 1_500;
 
     /// Logs that nobody has used since the start are left alone: to look at all of them would open

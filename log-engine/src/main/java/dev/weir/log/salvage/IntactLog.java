@@ -66,7 +66,7 @@ public final class IntactLog {
         return new IntactLog(files, List.copyOf(segments), summary);
     }
 
-    /// What the scan found.
+    /// The result of the scan.
     public LogSummary summary() {
         return summary;
     }

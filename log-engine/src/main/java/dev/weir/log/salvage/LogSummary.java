@@ -5,7 +5,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 
 import java.util.List;
 
-/// What one directory of a replica still holds: its log, or a quarantined earlier log.
+/// The remaining contents of one directory of a replica: its log, or a quarantined earlier log.
 ///
 /// @param directory the directory's name, without its path
 /// @param startOffset the recorded log start offset, or 0

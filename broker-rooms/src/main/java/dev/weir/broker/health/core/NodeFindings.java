@@ -36,7 +36,7 @@ final class NodeFindings {
                                         + broker.nodeId()
                                         + " failed",
                                 "Other nodes lead what was there. The node's log names the first"
-                                        + " error: mend or replace the disk, then start the node"
+                                        + " error: repair or replace the disk, then start the node"
                                         + " again."));
             }
         }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What a node measures about its own ability to serve. These are facts with durations; the
+/// A node's measurements of its own ability to serve. These are facts with durations; the
 /// thresholds belong to the health evaluator. Immutable.
 ///
 /// @param controller present if the node is the active controller
@@ -47,7 +47,7 @@ public record NodeDiagnostics(
     /// @param durationMs how long `example` has had it, at least
     public record ReplicaFault(Kind kind, int count, TopicPartition example, long durationMs) {
 
-        /// What is wrong with a replica.
+        /// The fault of a replica.
         public enum Kind {
             /// It leads and has uncommitted records, and its high watermark has not moved.
             STALLED,

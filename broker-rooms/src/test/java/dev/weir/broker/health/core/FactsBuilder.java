@@ -55,7 +55,7 @@ final class FactsBuilder {
 
     private static final List<Integer> IDS = List.of(1, 2, 3);
 
-    /// What one node registered and reports.
+    /// The registration and report of one node.
     static final class Node {
         Endpoint clientAddress;
         Endpoint internalAddress;

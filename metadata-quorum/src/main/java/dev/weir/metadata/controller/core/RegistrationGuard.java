@@ -42,7 +42,7 @@ final class RegistrationGuard {
 
     static final int ATTEMPTS_MAX = 1_024;
 
-    /// What to do with a registration whose probe has finished.
+    /// The decision on a registration whose probe has finished.
     sealed interface Verdict {
 
         /// The holder is gone. The command is decided again, because there may be other holders.
@@ -55,7 +55,7 @@ final class RegistrationGuard {
         record Reject(long commandId, int nodeId, Refusal refusal) implements Verdict {}
     }
 
-    /// What this controller has observed of one registered process.
+    /// This controller's observations of one registered process.
     private static final class Liveness {
         private final UUID incarnation;
         private boolean hasSession;

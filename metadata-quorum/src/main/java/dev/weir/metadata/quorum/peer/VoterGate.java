@@ -55,7 +55,7 @@ public final class VoterGate implements AutoCloseable {
     /// The gRPC service on the quorum port.
     public static final String SERVICE = "weir.metadata.v1.VoterService";
 
-    /// What an operator does about a divergence.
+    /// The remedy for a divergence.
     public static final String DIVERGENCE_REMEDY =
             "Both histories are kept until you choose one with 'weir discard-history'; see"
                     + " 'Metadata logs have diverged' in docs/runbook.md";
@@ -77,7 +77,7 @@ public final class VoterGate implements AutoCloseable {
     /// `quorum.voters` overrides the log.
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
-    /// What Ratis knew of each follower when this voter last led.
+    /// Ratis's state of each follower when this voter last led.
     private final Map<String, FollowerInfo> followers = new ConcurrentHashMap<>();
 
     /// Held from reading the Raft state until the core has it, so that an older state never

@@ -13,7 +13,7 @@ public final class HistoryComparison {
 
     private HistoryComparison() {}
 
-    /// What a log has at one index.
+    /// The contents of a log at one index.
     public sealed interface Entry {
 
         /// The entry exists.

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// What a voter reports to another voter that has called it at its quorum address.
+/// The status that a voter reports to another voter that has called it at its quorum address.
 ///
 /// @param start the id of the responding process
 /// @param starts the starts that its disk accounts for, `start` included

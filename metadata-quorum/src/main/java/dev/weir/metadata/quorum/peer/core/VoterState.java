@@ -7,7 +7,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// What a voter persists beside its Raft log. A *start* is the random id of one process of a voter.
+/// The state that a voter persists beside its Raft log. A *start* is the random id of one process
+/// of a voter.
 ///
 /// @param starts this voter's starts that the disk accounts for, oldest first
 /// @param peerStarts the latest known start of each other voter, by voter name
