@@ -64,6 +64,13 @@ class SimulatorTest {
         assertThat(Scenario.VOTERS.run(seed, false).violation()).isNull();
     }
 
+    /// In 2009 a corrupt last offset delta moved a truncation below the high watermark.
+    @ParameterizedTest
+    @ValueSource(longs = {2009})
+    void clusterSeedsThatFoundBugsHold(long seed) {
+        assertThat(Scenario.CLUSTER.run(seed, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 201, 800", "GROUPS, 201, 800", "CLASSIC, 201, 300"})

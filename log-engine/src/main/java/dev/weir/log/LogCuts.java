@@ -6,6 +6,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.MendedSegment;
 import dev.weir.log.recovery.StateFiles;
+import dev.weir.log.segment.Segment;
 import dev.weir.log.segment.SegmentReader;
 
 import java.util.List;
@@ -56,6 +57,12 @@ final class LogCuts {
         var all = log.segments.all();
         if (!all.isEmpty()) {
             var keeper = all.get(log.segments.floor(offset));
+            if (!SegmentReader.hasIntactHeadersAt(log.files.context(), keeper, offset)) {
+                // Otherwise a corrupt offset would misplace the truncation, and a corrupt epoch
+                // would
+                // become part of the new checksum.
+                repairHeaders(keeper);
+            }
             var cut = SegmentReader.findCut(log.files.context(), keeper, offset);
             beginGeneration(cut.offset());
             while (log.segments.last().filter(s -> s.baseOffset() >= cut.offset()).isPresent()) {
@@ -89,14 +96,16 @@ final class LogCuts {
     private boolean isMended(LogException.CorruptLogException damaged) {
         return log.segments.all().stream()
                 .filter(segment -> segment.path().equals(damaged.path()))
-                .anyMatch(
-                        segment ->
-                                MendedSegment.mend(
-                                        log.files,
-                                        segment,
-                                        log.epochs,
-                                        log.durableEndOffset,
-                                        log.config.indexIntervalBytes()));
+                .anyMatch(this::repairHeaders);
+    }
+
+    private boolean repairHeaders(Segment segment) {
+        return MendedSegment.mend(
+                log.files,
+                segment,
+                log.epochs,
+                log.durableEndOffset,
+                log.config.indexIntervalBytes());
     }
 
     void resetTo(long startOffset, LeaderEpochHistory history, ProducerStates states) {

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static dev.weir.record.RecordBatchFormat.BATCH_LENGTH_AT;
 import static dev.weir.record.RecordBatchFormat.CRC_AT;
+import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
 import static dev.weir.record.RecordBatchFormat.LEADER_EPOCH_AT;
 import static dev.weir.record.RecordBatchFormat.MAGIC_AT;
 import static dev.weir.record.RecordBatchFormat.MAX_TIMESTAMP_MS_AT;
@@ -151,6 +152,31 @@ class ChangedHeaderTest {
 
             assertThat(log.truncateTo(14)).isEqualTo(14);
             assertThat(LogFixture.batches(log, 0, 10_000)).isEqualTo(written.subList(0, 7));
+        }
+    }
+
+    @Test
+    void truncationEndsAtRequestedOffsetDespiteCorruptHeaderOnEitherSide() {
+        for (int batch = 6; batch <= 7; batch++) {
+            for (int bit = 0; bit < HEADER_BYTES * Byte.SIZE; bit++) {
+                var disk = proved.crashed(CrashPolicy.all());
+                try (var directory = fixture.on(disk).open();
+                        var log = LogFixture.log(directory)) {
+                    flip(disk, batch * BATCH_BYTES + bit / Byte.SIZE, bit % Byte.SIZE);
+
+                    assertThat(log.truncateTo(14))
+                            .as("bit %d of batch %d", bit, batch)
+                            .isEqualTo(14);
+
+                    if (batch == 7 || bit < BITS) {
+                        assertThat(LogFixture.batches(log, 0, 10_000))
+                                .isEqualTo(written.subList(0, 7));
+                    } else {
+                        assertThatThrownBy(() -> log.read(12, 1, 14, true))
+                                .isInstanceOf(LogException.CorruptLogException.class);
+                    }
+                }
+            }
         }
     }
 

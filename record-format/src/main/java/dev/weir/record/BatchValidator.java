@@ -141,6 +141,14 @@ public final class BatchValidator {
     /// @param maxBatchBytes largest batch there may be, inclusive
     /// @return `Valid` with a view of which only the header may be read
     public static BatchCheck checkStoredHeader(ByteBuffer buffer, int at, int maxBatchBytes) {
+        var framing = checkFraming(buffer, at, maxBatchBytes);
+        return framing instanceof Valid valid ? checkCounts(valid.batch()) : framing;
+    }
+
+    /// Checks only the fields that delimit a batch: the magic byte and the length.
+    ///
+    /// @param maxBatchBytes the largest size of the batch, including its header
+    public static BatchCheck checkFraming(ByteBuffer buffer, int at, int maxBatchBytes) {
         if (buffer.limit() - at < HEADER_BYTES) {
             return new Malformed(
                     "batch",
@@ -163,7 +171,7 @@ public final class BatchValidator {
                                     batch.batchLength() + (long) LENGTH_PREFIX_BYTES),
                     maxBatchBytes);
         }
-        return checkCounts(batch);
+        return new Valid(batch);
     }
 
     private static BatchCheck checkCounts(RecordBatch batch) {

@@ -35,7 +35,22 @@ abstract class BatchHeaders implements AutoCloseable {
         if (header != null && isSane(header, position, end)) {
             return header;
         }
-        throw new LogException.CorruptLogException(
+        throw corrupt(header, position, end);
+    }
+
+    /// Like [#at], but accepts a header whose offsets or record count are corrupt.
+    final RecordBatch framedAt(int position, int end) {
+        var header = header(position, end);
+        if (header != null
+                && BatchValidator.checkFraming(header.buffer(), header.position(), end - position)
+                        instanceof BatchCheck.Valid) {
+            return header;
+        }
+        throw corrupt(header, position, end);
+    }
+
+    private LogException corrupt(@Nullable RecordBatch header, int position, int end) {
+        return new LogException.CorruptLogException(
                 path,
                 position,
                 "a batch that ends at or before " + end,

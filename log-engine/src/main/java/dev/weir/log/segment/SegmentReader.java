@@ -405,6 +405,23 @@ public final class SegmentReader {
         return Optional.empty();
     }
 
+    /// Returns whether the batch headers that [#findCut] reads for `offset` match the checksums in
+    /// the index. Batches that were written since the last checkpoint are trusted. Blocks on I/O.
+    public static boolean hasIntactHeadersAt(SegmentContext context, Segment segment, long offset) {
+        int position = segment.index().view().floorOffset(offset).position();
+        var part = SegmentPart.covering(segment, position, position + 1).orElse(null);
+        if (part == null) {
+            return true;
+        }
+        var buffer = context.buffers().take(part.sizeBytes());
+        try {
+            segment.file().read(part.from().position(), buffer.limit(part.sizeBytes()));
+            return part.hasHeadersAsWritten(buffer.flip());
+        } finally {
+            context.buffers().give(buffer);
+        }
+    }
+
     /// Where a segment has to be cut so that nothing at or above an offset is left. Waits for the
     /// disk.
     ///
@@ -420,18 +437,28 @@ public final class SegmentReader {
         try (var headers =
                 BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
             while (position < end) {
-                var batch = headers.at(position, end);
-                if (batch.nextOffset() > offset) {
+                var batch = headers.framedAt(position, end);
+                long baseOffset = batch.baseOffset();
+                long nextOffset = batch.nextOffset();
+                int chainAfter = batchChain.next(chain, batch);
+                long batchTimestampMs = batch.maxTimestampMs();
+                int following = position + batch.sizeBytes();
+                if (baseOffset < offset && nextOffset > offset) {
+                    // A corrupt last offset delta must not cost a batch below the truncation
+                    // offset.
+                    nextOffset =
+                            following < end
+                                    ? headers.framedAt(following, end).baseOffset()
+                                    : segment.endOffset();
+                }
+                if (baseOffset >= offset || nextOffset > offset) {
                     // An empty rest would end in a hole that a compaction left.
-                    var cut =
-                            position == 0
-                                    ? segment.baseOffset()
-                                    : Math.min(offset, batch.baseOffset());
+                    var cut = position == 0 ? segment.baseOffset() : Math.min(offset, baseOffset);
                     return new SegmentIndex.Entry(cut, position, maxTimestampMs, chain);
                 }
-                chain = batchChain.next(chain, batch);
-                maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestampMs());
-                position += batch.sizeBytes();
+                chain = chainAfter;
+                maxTimestampMs = Math.max(maxTimestampMs, batchTimestampMs);
+                position = following;
             }
         }
         return new SegmentIndex.Entry(offset, position, maxTimestampMs, chain);
