@@ -91,6 +91,13 @@ class SlowClientLinkTest {
     }
 
     @Test
+    void producerKeepsConnectionWhenSlowUploadStalls() throws IOException {
+        link.stallAfter(RECORD_BYTES * 3 / 4, Duration.ofMillis(900));
+
+        upload(SLOW_BYTES_PER_S);
+    }
+
+    @Test
     void readerKeepsConnectionDuringSlowDownload() throws IOException {
         download(SLOW_BYTES_PER_S);
     }

@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -29,6 +30,8 @@ public final class ThrottlingProxy implements AutoCloseable {
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private volatile long bytesPerSecond = Long.MAX_VALUE;
     private volatile boolean isAccepting = true;
+    private volatile long stallAtBytes = Long.MAX_VALUE;
+    private volatile Duration stall = Duration.ZERO;
 
     /// Starts a proxy without a limit.
     public ThrottlingProxy(int targetPort) {
@@ -52,6 +55,13 @@ public final class ThrottlingProxy implements AutoCloseable {
     /// Sets the rate. With 0, connections stay open and all their bytes are lost.
     public void limit(long newBytesPerSecond) {
         bytesPerSecond = newBytesPerSecond;
+    }
+
+    /// Delivers nothing for `duration` once a direction of a connection has carried `bytes`, as a
+    /// link does while it retransmits.
+    public void stallAfter(long bytes, Duration duration) {
+        stall = duration;
+        stallAtBytes = bytes;
     }
 
     /// Makes new connections time out, as they do behind the queue of a saturated link.
@@ -111,6 +121,7 @@ public final class ThrottlingProxy implements AutoCloseable {
     }
 
     private void deliver(BlockingQueue<byte[]> queue, Socket to) {
+        long deliveredBytes = 0;
         try (to) {
             for (var chunk = queue.take(); chunk.length > 0; chunk = queue.take()) {
                 long rate = bytesPerSecond;
@@ -118,6 +129,11 @@ public final class ThrottlingProxy implements AutoCloseable {
                     to.getOutputStream().write(chunk);
                     LockSupport.parkNanos(chunk.length * 1_000_000_000L / rate);
                 }
+                if (deliveredBytes < stallAtBytes
+                        && deliveredBytes + chunk.length >= stallAtBytes) {
+                    LockSupport.parkNanos(stall.toNanos());
+                }
+                deliveredBytes += chunk.length;
             }
         } catch (IOException | InterruptedException closed) {
             // The other direction ends when it sees the closed socket.

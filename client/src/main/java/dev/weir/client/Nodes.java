@@ -52,6 +52,10 @@ final class Nodes implements AutoCloseable {
     /// A connection that delivered bytes this recently is slow or busy, but not dead.
     private static final long ACTIVE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /// How long a connection on a saturated link may be silent. Its progress is irregular, and a
+    /// replacement would have to send the same data through the same queue.
+    private static final long SATURATED_SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
+
     private final ConnectionConfig config;
     private final List<String> bootstrap;
     private final LeaderRouting routing;
@@ -61,6 +65,10 @@ final class Nodes implements AutoCloseable {
     private final List<Runnable> onReachable = new CopyOnWriteArrayList<>();
     private final List<Runnable> onClosing = new CopyOnWriteArrayList<>();
     private final Set<String> suspected = ConcurrentHashMap.newKeySet();
+
+    /// The last time at which an address delivered bytes although it accepted no new connection.
+    private final Map<String, Long> saturated = new ConcurrentHashMap<>();
+
     private final Predicate<String> isOutOfReach;
     private final Waits waits = new Waits();
     private final LookupTimeout lookupTimeout = new LookupTimeout();
@@ -208,13 +216,13 @@ final class Nodes implements AutoCloseable {
     /// Says that a node owes an answer for long. Finds out, beside the traffic, whether it takes a
     /// connection; if none comes about the ones that stand are dead too, and all calls on them fail
     /// now: the kernel would hold on to them for seconds. The same if something takes connections
-    /// there that never answered, and does not now. Bytes that arrive meanwhile clear the
-    /// suspicion: on a saturated link, the new connection waits in the same queue as the data.
+    /// there that never answered, and does not now. Recently received bytes clear the suspicion: on
+    /// a saturated link, the new connection waits in the same queue as the data.
     void suspect(String address) {
         if (isClosed || !suspected.add(address)) {
             return;
         }
-        long suspectedAtNs = System.nanoTime();
+
         var unused =
                 Thread.ofVirtual()
                         .name("weir-client-suspect")
@@ -222,13 +230,29 @@ final class Nodes implements AutoCloseable {
                                 () -> {
                                     try {
                                         if ((isOutOfReach.test(address) || isDumb(address))
-                                                && !hasReceivedSince(address, suspectedAtNs)) {
+                                                && isSilent(address)) {
                                             giveUp(address);
                                         }
                                     } finally {
                                         suspected.remove(address);
                                     }
                                 });
+    }
+
+    /// Returns whether the connection to a node that accepts no new connection is dead too.
+    private boolean isSilent(String address) {
+        long nowNs = System.nanoTime();
+        var saturatedAtNs = saturated.get(address);
+        boolean wasSaturated =
+                saturatedAtNs != null && nowNs - saturatedAtNs < SATURATED_SILENCE_NS;
+        if (hasReceivedSince(address, nowNs - ACTIVE_NS)) {
+            saturated.put(address, nowNs);
+            return false;
+        }
+        if (!wasSaturated) {
+            saturated.remove(address);
+        }
+        return !wasSaturated;
     }
 
     /// Whether no node has ever answered at an address, and none does now. Blocks for up to the

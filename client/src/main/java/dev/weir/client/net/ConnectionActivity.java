@@ -133,6 +133,9 @@ public final class ConnectionActivity {
                 // HTTP/2 flushes when the read is complete. A failed write closes the connection.
                 var unused =
                         http2.encoder().writePing(at, false, KEEPALIVE_PAYLOAD, at.newPromise());
+                // The ping is no response, so the next one is due an interval from now.
+                hasWritten = false;
+                unansweredSinceNs = nowNs;
             }
         }
 
