@@ -60,6 +60,10 @@ final class VoterSimulation {
     private final Map<String, String> votes = new HashMap<>();
     private final Set<Long> ledTerms = new HashSet<>();
     private final boolean mayFork;
+
+    /// Whether most faults are rollbacks. Random faults alone fork the history too rarely.
+    private final boolean favorsRollbacks;
+
     private final int leaderTimeoutMs;
     private @Nullable RaftVoter clone;
     private boolean isWriting = true;
@@ -72,7 +76,8 @@ final class VoterSimulation {
 
     private VoterSimulation(long seed, boolean isTracing) {
         engine = new Engine(seed, isTracing);
-        mayFork = engine.below(3) == 0;
+        favorsRollbacks = seed % 4 == 3;
+        mayFork = engine.below(3) == 0 || favorsRollbacks;
         leaderTimeoutMs = engine.pick(800, 5_000);
         for (int id = engine.pick(3, 3, 5); id > 0; id--) {
             hosts.put("n" + id, new Host("n" + id));
@@ -123,6 +128,10 @@ final class VoterSimulation {
         engine.at(engine.below(1_200), "fault", this::fault);
         var host = anyHost();
         int forMs = engine.pick(50, 700, 2_000, 4_000);
+        if (favorsRollbacks && engine.below(2) == 0) {
+            rollBackWhileAbsent(host, anyHost());
+            return;
+        }
         switch (engine.below(9)) {
             case 0 -> host.isolatedUntilMs = engine.nowMs() + forMs;
             case 1 -> cut(host.name, anyHost().name, forMs);
