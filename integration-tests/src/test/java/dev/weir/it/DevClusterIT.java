@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ class DevClusterIT {
     @TempDir Path directory;
 
     @Test
+    @Tag("long")
     void devRunsThreeNodesReportsOneThatDiesAndKeepsTheData() throws Exception {
         // Given a cluster with a topic of three replicas
         var dev = start();

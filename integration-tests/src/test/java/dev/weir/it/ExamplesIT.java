@@ -38,6 +38,7 @@ class ExamplesIT {
     @TempDir Path directory;
 
     @Test
+    @Tag("long")
     void theOneInJavaOutlivesALeaderAndItsCoordinator() {
         outlivesALeaderAndItsCoordinator(Language.JAVA);
     }
@@ -81,6 +82,7 @@ class ExamplesIT {
     }
 
     @Test
+    @Tag("long")
     void theOneInJavaTakesRecordsOfAnySize() {
         takesRecordsOfAnySize(Language.JAVA);
     }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,6 +142,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("long")
     void aRollingRestartIsSeenByNoClient() {
         cluster.createTopic(client, "rolling", 3);
         try (var load = load("rolling", 3, 0)) {

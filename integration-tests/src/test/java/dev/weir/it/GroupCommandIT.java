@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +101,7 @@ class GroupCommandIT {
     }
 
     @Test
+    @Tag("long")
     void membersShareATopicAndEndWhenItIsReadToItsEnd() {
         createTopic("shared", 4);
         var lines = produce("shared", 0, 20_000);
@@ -123,6 +125,7 @@ class GroupCommandIT {
     }
 
     @Test
+    @Tag("long")
     void aNewGroupBeginsWithTheFirstRecordUnlessItIsToldToBeginWithWhatComes() {
         createTopic("late", 1);
         var early = produce("late", 0, 5);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,7 @@ class TextRoundTripIT {
     }
 
     @Test
+    @Tag("long")
     void aTextComesBackFromEveryCodec() {
         var text = SampleText.ofLines(6_000);
         for (var codec : new String[] {"gzip", "snappy", "lz4", "zstd"}) {

@@ -11,6 +11,7 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ class CrashPointTest {
     private LogConfig config = CrashScript.SMALL_SEGMENTS;
 
     @Test
+    @Tag("long")
     void keepsWhatWasFlushedInventsNothingAndBringsNothingBack() {
         var small = crashEverywhere(CrashScript.SMALL_SEGMENTS, 1);
         var alsoSmall = crashEverywhere(CrashScript.SMALL_SEGMENTS, 2);
