@@ -64,9 +64,11 @@ class SimulatorTest {
         assertThat(Scenario.VOTERS.run(seed, false).violation()).isNull();
     }
 
-    /// In 2009 a corrupt last offset delta moved a truncation below the high watermark.
+    /// In 2009 a corrupt last offset delta moved a truncation below the high watermark. In 7711
+    /// recovery rejected a repaired batch because the index had its corrupt timestamp. In the
+    /// others a corrupt batch contained the log start offset.
     @ParameterizedTest
-    @ValueSource(longs = {2009})
+    @ValueSource(longs = {2009, 7711, 9340, 11084})
     void clusterSeedsThatFoundBugsHold(long seed) {
         assertThat(Scenario.CLUSTER.run(seed, false).violation()).isNull();
     }

@@ -167,7 +167,7 @@ public final class LogScrub {
             segment.file().read(part.from().position(), buffer, unreadable::add);
             lookedAtBytes += buffer.position();
             order.pace().accept(buffer.position());
-            return part.isAsWritten(buffer.flip());
+            return part.isAsWrittenFrom(order.startOffset(), buffer.flip());
         }
 
         /// @return the position up to which the segment has been examined
@@ -249,15 +249,23 @@ public final class LogScrub {
         }
 
         private boolean isProved(SegmentPart part, ByteBuffer copy) {
-            return part.isAsWritten(copy)
-                    || (part.isSameButForSums(buffer, copy) && segment.sumAnew(part, copy));
+            if (!part.isAsWrittenFrom(order.startOffset(), copy)) {
+                return part.isSameButForSums(buffer, copy) && segment.sumAnew(part, copy);
+            }
+            if (!part.hasMaxTimestampOf(copy)) {
+                // The index was built from the corrupt batch. Retention and lookups by time use it.
+                var _ = segment.sumAnew(part, copy);
+            }
+            return true;
         }
 
         private Optional<ByteBuffer> copy(SegmentPart part) {
             var copy = ByteBuffer.allocate(part.sizeBytes());
             var offset = takeUnread(part.from().offset(), copy);
             while (copy.hasRemaining()) {
-                var read = order.copies().read(offset, copy.remaining()).orElse(null);
+                // A batch can contain the start offset, and replicas refuse offsets below it.
+                long readOffset = Math.max(offset, order.startOffset());
+                var read = order.copies().read(readOffset, copy.remaining()).orElse(null);
                 var next = read == null ? offset : take(read, offset, copy);
                 if (next == offset) {
                     return Optional.empty();
@@ -271,7 +279,7 @@ public final class LogScrub {
         private long takeUnread(long offset, ByteBuffer copy) {
             var next = offset;
             for (var at = 0;
-                    BatchValidator.checkStored(buffer, at, buffer.limit() - at)
+                    BatchValidator.checkStoredHeader(buffer, at, buffer.limit() - at)
                                     instanceof BatchCheck.Valid(var batch)
                             && batch.baseOffset() >= next
                             && batch.nextOffset() <= order.startOffset();

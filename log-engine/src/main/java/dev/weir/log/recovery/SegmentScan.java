@@ -344,7 +344,12 @@ final class SegmentScan {
             index.restoreEnd(stored);
             return true;
         }
-        return stored.equals(here);
+        // The timestamp is left out: the chain covers it, and an index that was built while a batch
+        // was
+        // corrupt can have a wrong one.
+        return stored.offset() == here.offset()
+                && stored.position() == here.position()
+                && stored.chain() == here.chain();
     }
 
     private Result atProvedEnd(Entry end) {

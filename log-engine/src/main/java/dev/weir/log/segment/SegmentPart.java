@@ -4,6 +4,7 @@ package dev.weir.log.segment;
 import dev.weir.log.segment.SegmentIndex.Entry;
 import dev.weir.record.BatchCheck;
 import dev.weir.record.BatchValidator;
+import dev.weir.record.RecordBatches;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -62,14 +63,29 @@ public record SegmentPart(Entry from, Entry to) {
 
     /// Whether these bytes, from position to limit, are what was written.
     public boolean isAsWritten(ByteBuffer bytes) {
-        return bytes.remaining() == sizeBytes() && isAsWritten(bytes.slice(), true);
+        return isAsWrittenFrom(Long.MIN_VALUE, bytes);
+    }
+
+    /// Like [#isAsWritten], but ignores the records of batches that end at or below `startOffset`.
+    /// They are deleted, so no reader gets them and no replica serves a copy of them.
+    public boolean isAsWrittenFrom(long startOffset, ByteBuffer bytes) {
+        return bytes.remaining() == sizeBytes() && matches(bytes.slice(), startOffset);
+    }
+
+    /// Returns whether the index has the largest timestamp of `batches`, which are this part's.
+    public boolean hasMaxTimestampOf(ByteBuffer batches) {
+        long maxTimestampMs = from.maxTimestampMs();
+        for (var batch : RecordBatches.in(batches)) {
+            maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestampMs());
+        }
+        return maxTimestampMs == to.maxTimestampMs();
     }
 
     /// Whether the headers in these bytes are what was written: then so is each batch that fits its
     /// own checksum, whatever lies around it. Otherwise an offset or an epoch may have changed,
     /// which are in no batch's checksum.
     boolean hasHeadersAsWritten(ByteBuffer bytes) {
-        return isAsWritten(bytes, false);
+        return matches(bytes, Long.MAX_VALUE);
     }
 
     /// Whether another replica's copy is of the batches that are stored here, though the index does
@@ -95,13 +111,15 @@ public record SegmentPart(Entry from, Entry to) {
         return true;
     }
 
-    private boolean isAsWritten(ByteBuffer bytes, boolean isWhole) {
+    /// Checks all headers, and the CRCs of the batches that end above `checkedFromOffset`.
+    private boolean matches(ByteBuffer bytes, long checkedFromOffset) {
         var links = new BatchChain();
         var chain = from.chain();
         for (var at = 0; at < bytes.limit(); ) {
             if (!(BatchValidator.checkStoredHeader(bytes, at, bytes.limit() - at)
                             instanceof BatchCheck.Valid(var batch))
-                    || (isWhole && batch.computeCrc() != batch.crc())) {
+                    || (batch.nextOffset() > checkedFromOffset
+                            && batch.computeCrc() != batch.crc())) {
                 return false;
             }
             chain = links.next(chain, batch);

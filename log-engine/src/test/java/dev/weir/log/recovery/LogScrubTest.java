@@ -9,6 +9,7 @@ import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.segment.SegmentFileName;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatch;
@@ -125,6 +126,59 @@ class LogScrubTest {
             }
         }
         assertThat(refused).isBetween(1, FLIPS / 4);
+    }
+
+    @Test
+    void scrubRepairsEverythingFromStartOffsetWhenReplicasServeNothingBelowIt() {
+        try (var wholeDirectory = fixture.on(whole.crashed(CrashPolicy.all())).open();
+                var copy = LogFixture.log(wholeDirectory)) {
+            var batches = LogFixture.batches(copy, 0, 1_000).subList(0, 6);
+            for (long start = 1; start < 12; start++) {
+                long startOffset = start;
+                var damaged = whole.crashed(CrashPolicy.all());
+                int end = 0;
+                for (var batch : batches) {
+                    end += batch.remaining();
+                    damaged.rot(allSegments(damaged).getFirst(), end - 1, 1);
+                }
+                LogScrub.Copies fromStart =
+                        (offset, bytesMax) ->
+                                offset < startOffset
+                                        ? Optional.empty()
+                                        : copiesOf(copy).read(offset, bytesMax);
+                try (var directory = fixture.on(damaged).open();
+                        var log = LogFixture.log(directory)) {
+                    lookAtAll(log, fromStart, start);
+
+                    assertThat(log.scrub().isDamaged()).as("start offset %d", start).isFalse();
+                    assertThat(LogFixture.batches(log, start, 1_000))
+                            .isEqualTo(LogFixture.batches(copy, start, 1_000));
+                }
+            }
+        }
+    }
+
+    @Test
+    void scrubRepairsTimestampThatRecoveryTookFromCorruptBatch() {
+        var stopped = stoppedAtOnce();
+        var damaged = stopped.crashed(CrashPolicy.all());
+        var segment = allSegments(damaged).getLast();
+        damaged.rot(segment, RecordBatchFormat.MAX_TIMESTAMP_MS_AT, 1);
+        damaged.delete(
+                segment.resolveSibling(
+                        segment.getFileName()
+                                .toString()
+                                .replace(SegmentFileName.LOG, SegmentFileName.SIDECAR)));
+        try (var wholeDirectory = fixture.on(stopped).open();
+                var copy = LogFixture.log(wholeDirectory);
+                var directory = fixture.on(damaged).open();
+                var log = LogFixture.log(directory)) {
+            lookAtAll(log, copiesOf(copy));
+
+            assertThat(log.scrub().isDamaged()).isFalse();
+            assertThat(log.segments().getLast().maxTimestampMs())
+                    .isEqualTo(copy.segments().getLast().maxTimestampMs());
+        }
     }
 
     @Test
