@@ -3,6 +3,7 @@ package dev.weir.broker.survey;
 
 import dev.weir.broker.survey.core.NodeDiagnostics.Listener;
 import dev.weir.broker.survey.core.NodeDiagnostics.UnreachablePeer;
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.turns.StreamTimers;
@@ -75,7 +76,8 @@ public final class PeerMonitor {
     }
 
     /// Returns the addresses whose latest probe failed. Client addresses are left out if this node
-    /// has never reached any, because then they are probably valid only outside of the cluster.
+    /// has never reached any, because then they are probably valid only outside of the cluster,
+    /// unless the address [is an outlier][#isOutlier].
     synchronized List<UnreachablePeer> unreachable() {
         boolean reachesClientAddresses =
                 probes.entrySet().stream()
@@ -87,7 +89,9 @@ public final class PeerMonitor {
         probes.forEach(
                 (target, probe) -> {
                     if (probe.firstFailureMs.isPresent()
-                            && (target.listener == Listener.INTERNAL || reachesClientAddresses)) {
+                            && (target.listener == Listener.INTERNAL
+                                    || reachesClientAddresses
+                                    || isOutlier(target.nodeId))) {
                         unreachable.add(
                                 new UnreachablePeer(
                                         target.nodeId,
@@ -96,6 +100,22 @@ public final class PeerMonitor {
                     }
                 });
         return unreachable;
+    }
+
+    /// Returns whether a peer advertises another host to clients than to nodes, while this node
+    /// advertises the same to both. Client addresses are then not external by design.
+    private boolean isOutlier(int peerId) {
+        var brokers = image.get().brokers();
+        return brokers.broker(nodeId).filter(PeerMonitor::hasOneHost).isPresent()
+                && brokers.broker(peerId).filter(peer -> !hasOneHost(peer)).isPresent();
+    }
+
+    private static boolean hasOneHost(BrokerState broker) {
+        var registration = broker.registration();
+        return registration
+                .clientEndpoint()
+                .host()
+                .equalsIgnoreCase(registration.internalEndpoint().host());
     }
 
     private void tick() {
