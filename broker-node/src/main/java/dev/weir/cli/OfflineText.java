@@ -22,6 +22,19 @@ final class OfflineText {
                                 .formatted(partition.partition(), cure(partition)));
     }
 
+    /// Returns the advice for nodes that run but cannot open their logs, which a topic's
+    /// description does not distinguish from nodes that are down. Empty if every partition has a
+    /// leader.
+    static Optional<String> ifRunning(String topic, List<TopicDescription.Partition> partitions) {
+        return partitions.stream()
+                .filter(partition -> partition.leader().isEmpty())
+                .findFirst()
+                .map(
+                        partition ->
+                                "if the nodes are already running, 'weir explain partition %s %d' shows the cause"
+                                        .formatted(topic, partition.partition()));
+    }
+
     private static String cure(TopicDescription.Partition partition) {
         var members = new ArrayList<>(partition.isr());
         members.addAll(partition.elr());

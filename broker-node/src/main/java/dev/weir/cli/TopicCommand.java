@@ -197,6 +197,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             for (var partition : topic.partitions()) {
                 OfflineText.of(partition).ifPresent(out::println);
             }
+            OfflineText.ifRunning(topic.name(), topic.partitions()).ifPresent(out::println);
         }
 
         private static void configs(TopicDescription topic, PrintWriter out) {

@@ -41,6 +41,17 @@ class OfflineTextTest {
                 .contains("elect-leaders --unclean");
     }
 
+    @Test
+    void refersToExplainPartitionOnlyIfAPartitionIsOffline() {
+        var led = partition(OptionalInt.of(1), List.of(1), NONE, NONE);
+
+        assertThat(OfflineText.ifRunning("t", List.of(led))).isEmpty();
+        assertThat(
+                        OfflineText.ifRunning("t", List.of(offline(List.of(1), NONE, NONE)))
+                                .orElseThrow())
+                .contains("already running", "weir explain partition t 5");
+    }
+
     private static TopicDescription.Partition offline(
             List<Integer> isr, List<Integer> elr, List<Integer> recovering) {
         return partition(OptionalInt.empty(), isr, elr, recovering);
