@@ -226,6 +226,7 @@ public final class BrokerNode implements AutoCloseable {
                         () -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()));
         metadata.watchWork(workAge, workAge::deafMs);
         problems.addSource(metadata::divergence);
+        problems.addSource(metadata::loopbackVoter);
         warnIfOlderCopy(data, metadata);
         var loop = loops.workers().next();
         var replication = replication(data, links, metadata.channels(), loop);

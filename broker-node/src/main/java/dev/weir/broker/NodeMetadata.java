@@ -48,6 +48,11 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
         return Optional.empty();
     }
 
+    /// Returns a voter on another host that this node connects to on loopback. Does not block.
+    default Optional<NodeProblem> loopbackVoter() {
+        return Optional.empty();
+    }
+
     /// Returns whether this process has already logged that its disk is an older copy.
     default boolean hasLoggedOlderCopy() {
         return false;

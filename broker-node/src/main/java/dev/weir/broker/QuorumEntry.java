@@ -6,10 +6,16 @@ import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.LoopbackCheck;
 import dev.weir.broker.config.Voter;
 import dev.weir.broker.lifecycle.ConnectionCheck;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /// What a starting node waits for before it can register: that somebody leads the quorum, and that
@@ -35,7 +41,50 @@ final class QuorumEntry {
                         + leader.getAsInt()
                         + " leads the metadata quorum"
                         + loopbackLeader(leader.getAsInt())
-                : quorum.admissionObstacle().orElseGet(this::waitsForAMajority);
+                : quorum.admissionObstacle()
+                        .map(obstacle -> obstacle + moved())
+                        .orElseGet(this::waitsForAMajority);
+    }
+
+    /// Returns a problem if this node connects to a voter on another host at a loopback address.
+    /// That voter can keep leading, but cannot rejoin once it has stopped. Does not block.
+    Optional<NodeProblem> loopbackVoter() {
+        var image = quorum.image();
+        var ownHost = config.internalAdvertisedAddress().host();
+        return quorum.status().voters().stream()
+                .filter(voter -> voter.nodeId() != config.nodeId())
+                .flatMap(
+                        voter ->
+                                NodeMetadata.address(image, voter.nodeId())
+                                        .flatMap(
+                                                internal ->
+                                                        loopbackVoter(
+                                                                voter.nodeId(),
+                                                                address(voter),
+                                                                internal,
+                                                                ownHost))
+                                        .stream())
+                .findFirst();
+    }
+
+    /// @param address the quorum address at which this node connects to the voter
+    /// @param internal the internal address with which the voter's node has registered
+    /// @param ownHost the host of this node's internal address
+    static Optional<NodeProblem> loopbackVoter(
+            int voterId, HostPort address, Endpoint internal, String ownHost) {
+        if (!address.isLoopback()
+                || internal.isLoopback()
+                || internal.host().equalsIgnoreCase(ownHost)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new NodeProblem(
+                        HealthCode.VOTER_ADDRESS_LOOPBACK,
+                        Severity.DEGRADED,
+                        "it connects to voter %d at the loopback address %s, but that node runs on %s"
+                                .formatted(voterId, address, internal.host()),
+                        "Voter %d cannot rejoin the quorum after a restart. List all voters with their current addresses in quorum.voters on every node, then restart this node before node %d."
+                                .formatted(voterId, voterId)));
     }
 
     /// Explains why a controller on another machine cannot be reached, if its address is the cause.
@@ -72,7 +121,8 @@ final class QuorumEntry {
         var voters = quorum.status().voters();
         return "no leader of the metadata quorum yet; waiting for a majority of its voters: "
                 + voters.stream().map(this::describe).collect(Collectors.joining(", "))
-                + moved(voters, config.nodeId(), config.quorumAdvertisedAddress().toString())
+                + moved()
+                + notListed(voters, config.quorumVoters())
                 + LoopbackCheck.misleadingName(
                                 "quorum.listen.address", config.quorumListenAddress())
                         .map(text -> "; " + text)
@@ -88,13 +138,51 @@ final class QuorumEntry {
         return "%d@%s (%s)".formatted(voter.nodeId(), address, state);
     }
 
-    /// Returns the address that Ratis connects to: `quorum.voters` overrides the log.
     private HostPort address(QuorumStatus.VoterStatus voter) {
-        return config.quorumVoters().stream()
-                .filter(listed -> voter.directoryId().equals(listed.directoryId()))
+        return address(voter, config.quorumVoters(), quorum.identity().directoryId());
+    }
+
+    /// Returns the address that Ratis connects to. `quorum.voters` overrides the log, but only on a
+    /// node that it lists.
+    static HostPort address(
+            QuorumStatus.VoterStatus voter, List<Voter> listed, UUID ownDirectoryId) {
+        boolean isListed =
+                listed.stream().anyMatch(each -> ownDirectoryId.equals(each.directoryId()));
+        return listed.stream()
+                .filter(each -> isListed && voter.directoryId().equals(each.directoryId()))
                 .map(Voter::address)
                 .findFirst()
                 .orElseGet(() -> HostPort.parse(voter.address()));
+    }
+
+    /// Names the voters that `quorum.voters` omits or lists with another directory, because an
+    /// operator may expect that editing the list has replaced them. Empty if there are none.
+    static String notListed(List<QuorumStatus.VoterStatus> voters, List<Voter> listed) {
+        var ids =
+                voters.stream()
+                        .filter(voter -> listed.stream().noneMatch(each -> isSame(each, voter)))
+                        .map(voter -> String.valueOf(voter.nodeId()))
+                        .collect(Collectors.joining(", "));
+        return ids.isEmpty()
+                ? ""
+                : "; quorum.voters omits these voters of the metadata log or lists another"
+                      + " directory for them: "
+                        + ids
+                        + ". Editing quorum.voters does not change the voters, and a reformatted"
+                        + " node does not count towards the majority";
+    }
+
+    private static boolean isSame(Voter listed, QuorumStatus.VoterStatus voter) {
+        return listed.nodeId() == voter.nodeId()
+                && (listed.directoryId() == null
+                        || voter.directoryId().equals(listed.directoryId()));
+    }
+
+    private String moved() {
+        return moved(
+                quorum.status().voters(),
+                config.nodeId(),
+                config.quorumAdvertisedAddress().toString());
     }
 
     /// Where the others look for this node, if it is no longer there: the majority may be well, and

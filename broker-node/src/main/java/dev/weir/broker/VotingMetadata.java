@@ -135,6 +135,11 @@ final class VotingMetadata implements NodeMetadata {
     }
 
     @Override
+    public Optional<NodeProblem> loopbackVoter() {
+        return entry.loopbackVoter();
+    }
+
+    @Override
     public boolean hasLoggedOlderCopy() {
         return quorum.hasLoggedOlderCopy();
     }

@@ -3,6 +3,10 @@ package dev.weir.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.config.HostPort;
+import dev.weir.broker.config.Voter;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.quorum.QuorumStatus.VoterStatus;
 
 import org.junit.jupiter.api.Test;
@@ -26,5 +30,63 @@ class QuorumEntryTest {
     @Test
     void aVoterAtItsOldAddressIsToldNothingOfIt() {
         assertThat(QuorumEntry.moved(VOTERS, 3, "10.0.0.3:9401")).isEmpty();
+    }
+
+    @Test
+    void reportsLoopbackAddressOfAVoterOnAnotherHost() {
+        var problem =
+                QuorumEntry.loopbackVoter(
+                                1,
+                                HostPort.parse("127.0.0.1:9401"),
+                                new Endpoint("10.0.0.1", 9402),
+                                "10.0.0.2")
+                        .orElseThrow();
+
+        assertThat(problem.code()).isEqualTo(HealthCode.VOTER_ADDRESS_LOOPBACK);
+        assertThat(problem.message()).contains("voter 1", "127.0.0.1:9401", "10.0.0.1");
+    }
+
+    @Test
+    void acceptsLoopbackAddressOnTheSameHostAndOtherAddressesAnywhere() {
+        var loopback = HostPort.parse("127.0.0.1:9401");
+        var internal = new Endpoint("10.0.0.1", 9402);
+
+        assertThat(QuorumEntry.loopbackVoter(1, loopback, internal, "10.0.0.1")).isEmpty();
+        assertThat(
+                        QuorumEntry.loopbackVoter(
+                                1, loopback, new Endpoint("localhost", 9402), "127.0.0.1"))
+                .isEmpty();
+        assertThat(
+                        QuorumEntry.loopbackVoter(
+                                1, HostPort.parse("10.0.0.1:9401"), internal, "10.0.0.2"))
+                .isEmpty();
+    }
+
+    @Test
+    void configuredAddressOverridesTheLogOnlyOnAListedNode() {
+        var first = VOTERS.getFirst();
+        var own = VOTERS.getLast();
+        var moved = new Voter(1, HostPort.parse("10.0.0.11:9401"), first.directoryId());
+
+        assertThat(QuorumEntry.address(first, List.of(moved), own.directoryId()))
+                .hasToString("10.0.0.1:9401");
+        assertThat(QuorumEntry.address(first, List.of(moved, listed(own)), own.directoryId()))
+                .hasToString("10.0.0.11:9401");
+    }
+
+    @Test
+    void namesVotersThatTheConfigurationOmitsOrListsWithAnotherDirectory() {
+        var first = listed(VOTERS.getFirst());
+        var third = listed(VOTERS.getLast());
+        var reformatted = new Voter(3, third.address(), UUID.randomUUID());
+
+        assertThat(QuorumEntry.notListed(VOTERS, List.of(first, third))).isEmpty();
+        assertThat(QuorumEntry.notListed(VOTERS, List.of(first))).contains("for them: 3.");
+        assertThat(QuorumEntry.notListed(VOTERS, List.of(first, reformatted)))
+                .contains("for them: 3.");
+    }
+
+    private static Voter listed(VoterStatus voter) {
+        return new Voter(voter.nodeId(), HostPort.parse(voter.address()), voter.directoryId());
     }
 }
