@@ -74,7 +74,8 @@ final class VoterMessages {
             case Obstacle.NotReached(var voters) ->
                     "this process does not vote, because "
                             + nodes(voters)
-                            + " did not reach it at this voter's quorum address. If it runs on a"
+                            + " did not reach it at this voter's quorum address. This is normal"
+                            + " for a few seconds after a start. If it lasts and this is a"
                             + " copy of another node's disk, stop it; otherwise check"
                             + " quorum.voters and the firewall";
         };
