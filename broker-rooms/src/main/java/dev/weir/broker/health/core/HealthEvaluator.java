@@ -27,6 +27,7 @@ public final class HealthEvaluator {
     private static final Set<HealthCode> NOT_READY =
             EnumSet.of(
                     HealthCode.VOTER_UNREACHABLE,
+                    HealthCode.VOTER_ADDRESS_LOOPBACK,
                     HealthCode.METADATA_STALE,
                     HealthCode.NODE_DOWN,
                     HealthCode.NODE_UNREACHABLE,

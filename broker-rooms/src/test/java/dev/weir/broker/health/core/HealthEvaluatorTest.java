@@ -303,6 +303,14 @@ class HealthEvaluatorTest {
     }
 
     @Test
+    void voterWithALoopbackAddressHoldsUpARestart() {
+        var code = HealthCode.VOTER_ADDRESS_LOOPBACK;
+        cluster.node(2).problems.add(new NodeProblem(code, Severity.DEGRADED, "voter 1", "Edit."));
+
+        assertThat(only(code, Status.DEGRADED, false).title()).isEqualTo("Node 2: voter 1");
+    }
+
+    @Test
     void replicaThatCatchesUpNeedsNoOperatorButHoldsUpARestart() {
         cluster.isr = List.of(1, 2);
 
