@@ -227,6 +227,8 @@ public final class BrokerNode implements AutoCloseable {
         metadata.watchWork(workAge, workAge::deafMs);
         problems.addSource(metadata::divergence);
         problems.addSource(metadata::loopbackVoter);
+        problems.addSource(metadata::duplicate);
+        state.reportObstacleFrom(metadata::startObstacle);
         warnIfOlderCopy(data, metadata);
         var loop = loops.workers().next();
         var replication = replication(data, links, metadata.channels(), loop);

@@ -53,6 +53,17 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
         return Optional.empty();
     }
 
+    /// Returns a running process that has this voter's node id. Does not block.
+    default Optional<NodeProblem> duplicate() {
+        return Optional.empty();
+    }
+
+    /// Returns why the checks between voters keep this node from starting, in one line for an
+    /// operator. Does not block.
+    default Optional<String> startObstacle() {
+        return Optional.empty();
+    }
+
     /// Returns whether this process has already logged that its disk is an older copy.
     default boolean hasLoggedOlderCopy() {
         return false;

@@ -33,7 +33,7 @@ final class QuorumEntry {
     /// How it stands now, in one line. May block for seconds, because it contacts the voters.
     String describe() {
         if (!quorum.isVoter()) {
-            return waitsToBeAdded();
+            return quorum.duplicateObstacle().orElseGet(this::waitsToBeAdded);
         }
         var leader = quorum.leaderHint();
         return leader.isPresent()

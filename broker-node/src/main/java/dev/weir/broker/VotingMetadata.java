@@ -140,6 +140,26 @@ final class VotingMetadata implements NodeMetadata {
     }
 
     @Override
+    public Optional<NodeProblem> duplicate() {
+        return quorum.duplicateHost()
+                .map(
+                        host ->
+                                new NodeProblem(
+                                        HealthCode.DUPLICATE_NODE_ID,
+                                        Severity.DEGRADED,
+                                        "a second process with node.id=%d runs on %s and waits to be added as a voter"
+                                                .formatted(nodeId, host),
+                                        "The running node is unaffected. Stop the second process;"
+                                                + " see 'A node is refused as a duplicate' in"
+                                                + " docs/runbook.md."));
+    }
+
+    @Override
+    public Optional<String> startObstacle() {
+        return quorum.admissionObstacle();
+    }
+
+    @Override
     public boolean hasLoggedOlderCopy() {
         return quorum.hasLoggedOlderCopy();
     }

@@ -32,12 +32,15 @@ import java.util.concurrent.Callable;
                     + " docs/runbook.md has the steps. The files move to a subdirectory"
                     + " discarded-TIME of each directory, and nothing is deleted. Records that no"
                     + " other node has are no longer served.",
+            "At least one voter must keep its history. Otherwise the cluster does not start until"
+                + " the files of one voter are moved back.",
             "Without --execute it only shows what it would move."
         },
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:The files were listed or moved.",
-            "1:The node is running, or a directory is missing or is another node's.",
+            "1:The node is running, a directory is missing or is another node's, or quorum.voters"
+                + " does not list this node and another.",
             "2:The command line is wrong."
         },
         footer = {
@@ -76,10 +79,11 @@ final class DiscardHistoryCommand implements Callable<Integer> {
     public Integer call() {
         var config = BrokerConfig.load(file);
         var metadata = config.metadataDir();
-        var clusterId =
+        var identity =
                 MetadataQuorum.identityOf(metadata)
-                        .orElseThrow(() -> new CommandFailure(metadata + " is not formatted"))
-                        .clusterId();
+                        .orElseThrow(() -> new CommandFailure(metadata + " is not formatted"));
+        var clusterId = identity.clusterId();
+        requireListedVoters(config, identity.directoryId());
         var directories = new ArrayList<>(List.of(config.dataDir()));
         directories.addAll(config.logDirs());
         directories.forEach(directory -> requireOwn(directory, clusterId, config.nodeId()));
@@ -94,6 +98,22 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         }
         print(config, directories, replicas, name);
         return 0;
+    }
+
+    /// A voter without a log knows the quorum only from `quorum.voters`. Alone there, it would
+    /// elect itself and start an empty cluster. Not listed there, it could not vote.
+    private static void requireListedVoters(BrokerConfig config, UUID directoryId) {
+        var voters = config.quorumVoters();
+        boolean isListed =
+                voters.stream().anyMatch(voter -> directoryId.equals(voter.directoryId()));
+        if (!config.isOutsideOfQuorum() && (voters.size() < 2 || !isListed)) {
+            throw new CommandFailure(
+                    ("quorum.voters must list this node (directory id %s) and the other voters,"
+                                    + " because a node without a log finds them only there. List"
+                                    + " all current voters, and run this again. The history of a"
+                                    + " sole voter cannot be discarded: no other node has one")
+                            .formatted(directoryId));
+        }
     }
 
     private static void requireOwn(Path directory, UUID clusterId, int nodeId) {
@@ -125,8 +145,8 @@ final class DiscardHistoryCommand implements Callable<Integer> {
             directories.forEach(directory -> out.println("  " + directory.resolve(name)));
             out.println(
                     isExecuted
-                            ? "Start the node. Delete these directories when you no longer need"
-                                    + " them."
+                            ? "Start the node. Keep these directories at least until the cluster is"
+                                  + " healthy."
                             : "Nothing was changed. Add --execute to move them.");
         }
         out.flush();

@@ -6,6 +6,7 @@ import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.metadata.quorum.peer.DiscardedLog;
 import dev.weir.replica.storage.DataDirectory;
 
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import java.util.UUID;
 final class DiscardedReplicas {
 
     /// The prefix of the subdirectories' names.
-    static final String PREFIX = "discarded-";
+    static final String PREFIX = DiscardedLog.PREFIX;
 
     private DiscardedReplicas() {}
 

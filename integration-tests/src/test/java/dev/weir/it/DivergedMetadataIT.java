@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -93,6 +94,7 @@ class DivergedMetadataIT {
 
     @Test
     void discardingTheMajorityRecoversAcknowledgedRecords() {
+        assertThat(health(2)).contains("have diverged", "Topics only on node 2: new");
         assertThat(discard(1).err()).contains("in use");
         cluster.nodes().forEach(ClusterNode::kill);
 
@@ -123,6 +125,46 @@ class DivergedMetadataIT {
         }
     }
 
+    @Test
+    void discardingEveryHistoryStartsNoEmptyClusterAndCanBeUndone() throws IOException {
+        cluster.nodes().forEach(ClusterNode::kill);
+        cluster.nodes().forEach(node -> discard(node.id()).assertSucceeded());
+        var data = cluster.node(2).dataDir();
+        var name = discardedName(data);
+        cluster.nodes().forEach(ClusterNode::start);
+
+        Await.until("health names the cause", () -> health().contains("no voter has a metadata"));
+
+        cluster.node(2).kill();
+        discard(2).assertSucceeded();
+        var metadata = data.resolve("metadata");
+        Files.move(metadata.resolve("raft"), cluster.node(2).home().resolve("empty-log"));
+        moveUp(metadata.resolve(name));
+        moveUp(data.resolve(name));
+        start(2);
+
+        try (var client = cluster.connect()) {
+            cluster.awaitInSync(client, "old");
+            assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, FORGOTTEN));
+            assertThat(read(client, "new", 100)).isEqualTo(FORGOTTEN);
+        }
+    }
+
+    private static String discardedName(Path directory) throws IOException {
+        try (var entries = Files.newDirectoryStream(directory, "discarded-*")) {
+            return String.valueOf(entries.iterator().next().getFileName());
+        }
+    }
+
+    private static void moveUp(Path directory) throws IOException {
+        try (var entries = Files.list(directory)) {
+            for (var entry : entries.toList()) {
+                var target = directory.resolveSibling(entry.getFileName());
+                Files.move(entry, target, StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+
     private boolean createsTopic(String name) {
         var result = cluster.run("topic", "create", name, "--partitions", "1");
         return result.exitCode() == 0 || result.err().contains("exists");
@@ -140,7 +182,11 @@ class DivergedMetadataIT {
     }
 
     private String health() {
-        var result = Cli.run("cluster", "health", "--bootstrap", cluster.node(3).address());
+        return health(3);
+    }
+
+    private String health(int id) {
+        var result = Cli.run("cluster", "health", "--bootstrap", cluster.node(id).address());
         return new String(result.out(), UTF_8) + result.err();
     }
 

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /// Whether the node takes calls. Only moves forward.
 ///
@@ -19,6 +20,13 @@ public final class NodeState {
     }
 
     private volatile Stage stage = Stage.STARTING;
+    private volatile Supplier<Optional<String>> obstacle = Optional::empty;
+
+    /// Sets the source of the cause that a starting node gives when it rejects a call. The source
+    /// is called on event loops and must not block.
+    public void reportObstacleFrom(Supplier<Optional<String>> source) {
+        obstacle = source;
+    }
 
     /// Moves on; going back is refused.
     public synchronized void advance(Stage next) {
@@ -40,7 +48,14 @@ public final class NodeState {
                     Optional.of(
                             ApiError.of(
                                     ErrorReason.NODE_NOT_READY,
-                                    "the node is starting; repeat a little later"));
+                                    obstacle.get()
+                                            .map(
+                                                    cause ->
+                                                            "the node cannot finish starting: "
+                                                                    + cause)
+                                            .orElse(
+                                                    "the node is starting; repeat a little"
+                                                        + " later")));
             case READY -> Optional.empty();
             case STOPPING ->
                     Optional.of(

@@ -13,7 +13,8 @@ import java.nio.file.NoSuchFileException;
 /// The snapshot handler and the apply thread of a new voter share one temporary file without a
 /// lock, so the slower one finds that it has already been renamed. The file has then been written.
 /// It only caches a configuration entry of the log, and is checked at every start. All other
-/// failures to write it are still logged.
+/// failures to write it are still logged. Both writers and the storage object are internal to
+/// Ratis, which has no hook to serialize them.
 final class RatisRaceFilter extends Filter<ILoggingEvent> {
 
     @Override

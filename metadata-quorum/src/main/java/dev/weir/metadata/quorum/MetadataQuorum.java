@@ -110,6 +110,28 @@ public final class MetadataQuorum implements AutoCloseable {
         }
         controller.start(log, new RatisVoterSet(log, tuning.electionTimeoutMaxMs()));
         watch = QuorumWatch.start(log, reserve, tuning.snapshots().intervalMs(), halt);
+        watchForOriginal(config);
+    }
+
+    /// Finds out whether the voter that `quorum.voters` lists under this node id is still running.
+    private void watchForOriginal(QuorumConfig config) {
+        config.voters().stream()
+                .filter(voter -> voter.nodeId() == config.nodeId())
+                .filter(voter -> !voter.directoryId().equals(identity().directoryId()))
+                .findFirst()
+                .map(
+                        voter ->
+                                PeerName.peer(
+                                        voter.nodeId() + "-" + voter.directoryId(),
+                                        voter.host(),
+                                        voter.port()))
+                .ifPresent(
+                        peer ->
+                                gate.duplicates()
+                                        .watch(
+                                                peer.getId().toString(),
+                                                peer.getAddress(),
+                                                log::isVoter));
     }
 
     /// What was applied here was in this node's log. A log that lost it has lost its votes as well.
@@ -155,7 +177,7 @@ public final class MetadataQuorum implements AutoCloseable {
     /// its identity, and at its next start recovers from the other voters as a stale one. Durable
     /// on return, and can be repeated after a crash.
     ///
-    /// @param name the name of the new subdirectory
+    /// @param name the name of the new subdirectory; begins with `discarded-`
     /// @param first runs before anything is moved, while the directory is locked
     /// @throws dev.weir.metadata.QuorumException the directory is in use, is not this node's, or
     ///   cannot be written
@@ -315,10 +337,20 @@ public final class MetadataQuorum implements AutoCloseable {
     }
 
     /// Returns why the checks against the other voters keep this one from taking part, in one line
-    /// for an operator: its disk is stale, it is not at its quorum address, or its log has
-    /// diverged.
+    /// for an operator: its disk is stale, it is not at its quorum address, its log has diverged,
+    /// no voter has a log, or a running voter has its node id. Does not block.
     public Optional<String> admissionObstacle() {
         return gate.obstacle();
+    }
+
+    /// Returns a line for an operator if a running voter has this node's id and another directory.
+    public Optional<String> duplicateObstacle() {
+        return gate.duplicates().obstacle();
+    }
+
+    /// Returns the host of a running process that has this voter's node id and another directory.
+    public Optional<String> duplicateHost() {
+        return gate.duplicates().duplicateHost();
     }
 
     /// Returns whether this voter's disk is known to be an older copy and has not caught up yet.

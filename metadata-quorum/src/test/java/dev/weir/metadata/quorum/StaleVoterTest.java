@@ -176,6 +176,61 @@ class StaleVoterTest {
                                 .allMatch(node -> node.quorum().divergences().isEmpty()));
     }
 
+    @Test
+    @Tag("long")
+    void votersThatAllDiscardedTheirLogsWaitUntilOneLogIsRestored() throws IOException {
+        stopAll();
+        for (int nodeId = 1; nodeId <= 3; nodeId++) {
+            MetadataQuorum.discardLog(cluster.directory(nodeId), nodeId, "discarded-1", () -> {});
+            cluster.start(nodeId);
+        }
+
+        for (var node : cluster.running().values()) {
+            var quorum = node.quorum();
+            Await.until(
+                    "the voter reports the cause",
+                    () -> quorum.admissionObstacle().orElse("").contains("no voter has a"));
+            assertThat(quorum.isStale()).isTrue();
+            assertThat(quorum.status().term()).isZero();
+        }
+
+        cluster.stop(2);
+        var directory = cluster.directory(2);
+        Files.move(directory.resolve("raft"), temporary.resolve("empty-log"));
+        Files.move(directory.resolve("discarded-1/raft"), directory.resolve("raft"));
+        cluster.start(2);
+        awaitEverywhere("1");
+        cluster.alter("2");
+    }
+
+    @Test
+    void newDirectoryWithNodeIdOfRunningVoterIsReportedOnBothSides() {
+        var original = cluster.leader().quorum();
+        int nodeId = original.identity().nodeId();
+        var directory = temporary.resolve("duplicate");
+        MetadataQuorum.format(directory, original.identity().clusterId(), nodeId);
+        var alone =
+                QuorumConfigs.alone(
+                        directory, nodeId, VoterCluster.freePort(), new SimpleMeterRegistry());
+        assertThat(original.duplicateHost()).isEmpty();
+
+        try (var duplicate =
+                RunningNode.startWithoutController(
+                        QuorumConfigs.with(cluster.config(nodeId).voters(), alone))) {
+            var quorum = duplicate.quorum();
+            Await.until("the duplicate knows", () -> quorum.duplicateObstacle().isPresent());
+            assertThat(quorum.admissionObstacle().orElseThrow())
+                    .contains(
+                            "node.id=" + nodeId + " is in use",
+                            cluster.voter(nodeId).endpoint().toString());
+            assertThat(original.duplicateHost()).contains("127.0.0.1");
+            assertThat(original.isStale()).isFalse();
+
+            cluster.stop(nodeId);
+            Await.until("it is a replacement", () -> quorum.duplicateObstacle().isEmpty());
+        }
+    }
+
     private Path backUpAndRestart(int nodeId) {
         cluster.stop(nodeId);
         var backup = backUp(nodeId);

@@ -20,6 +20,9 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
@@ -69,6 +72,8 @@ public final class VoterGate implements AutoCloseable {
     private final LongFunction<ImageAt> history;
     private final HaltCallback halt;
     private final VoterStateFile file;
+    private final DiscardedLog discarded;
+    private final DuplicateVoters duplicates;
 
     /// Must not be called while this object's monitor is held.
     private final VoterStateWriter writer;
@@ -107,6 +112,8 @@ public final class VoterGate implements AutoCloseable {
         this.history = history;
         this.halt = halt;
         file = new VoterStateFile(directory.path());
+        discarded = new DiscardedLog(directory.path());
+        duplicates = new DuplicateVoters(self);
         var persisted = file.read();
         var unknown = new RaftState(0, false, LogPosition.NONE, -1, new TreeMap<>());
         admission = new VoterAdmission(self, start, persisted, unknown);
@@ -125,7 +132,8 @@ public final class VoterGate implements AutoCloseable {
     private void refresh(LocalLog local) {
         synchronized (refreshLock) {
             var state = local.state();
-            apply(local, state, local.isDurable(state.last()));
+            discarded.onOwnLog(state.last());
+            apply(local, state, local.isDurable(state.last()) && discarded.accepts(state.last()));
         }
     }
 
@@ -194,8 +202,21 @@ public final class VoterGate implements AutoCloseable {
     /// Returns the service that the other voters call.
     public ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(SERVICE)
-                .addMethod(VoterCodec.GET_STATUS, ServerCalls.asyncUnaryCall(this::respond))
+                .addMethod(VoterCodec.GET_STATUS, this::startCall)
                 .build();
+    }
+
+    private ServerCall.Listener<VoterStatusRequest> startCall(
+            ServerCall<VoterStatusRequest, VoterStatusResponse> call, Metadata headers) {
+        var from = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        return ServerCalls.<VoterStatusRequest, VoterStatusResponse>asyncUnaryCall(
+                        (request, observer) -> {
+                            if (request.getTarget().equals(self)) {
+                                duplicates.onCalled(request.getCaller(), from);
+                            }
+                            respond(request, observer);
+                        })
+                .startCall(call, headers);
     }
 
     private void respond(VoterStatusRequest request, StreamObserver<VoterStatusResponse> observer) {
@@ -303,6 +324,7 @@ public final class VoterGate implements AutoCloseable {
             follower.setSnapshotIndex(-1);
             follower.setNextIndex(lastIndex + 1);
         }
+        discarded.onPeerLog(peer, status.raft().last());
         onStatus(peer, status, result, difference);
     }
 
@@ -366,7 +388,7 @@ public final class VoterGate implements AutoCloseable {
                         request.getCandidateTerm(),
                         new LogPosition(last.getTerm(), last.getIndex()));
         synchronized (this) {
-            return admission.mayVote(peer, vote);
+            return discarded.accepts(vote.last()) && admission.mayVote(peer, vote);
         }
     }
 
@@ -456,13 +478,21 @@ public final class VoterGate implements AutoCloseable {
         return divergences().values().stream()
                 .findFirst()
                 .map(found -> found + ". " + DIVERGENCE_REMEDY)
+                .or(duplicates::obstacle)
+                .or(() -> discarded.obstacle(callers.keySet()))
                 .or(() -> admission.obstacle().map(VoterMessages::obstacle));
+    }
+
+    /// Returns the check for another process with this node id.
+    public DuplicateVoters duplicates() {
+        return duplicates;
     }
 
     /// Ends the calls. Nothing is written to the directory after this returns. Idempotent.
     @Override
     public void close() {
         isClosed = true;
+        duplicates.close();
         writer.close();
         synchronized (this) {
             callers.values().forEach(PeerCaller::close);

@@ -81,6 +81,12 @@ final class VoterMessages {
         };
     }
 
+    static String duplicate(String self, String address) {
+        return ("node.id=%d is in use by the voter that runs at %s, so this node does not join."
+                    + " Stop this node; see 'A node is refused as a duplicate' in docs/runbook.md")
+                .formatted(nodeId(self), address);
+    }
+
     private static String nodes(List<String> voters) {
         return voters.stream()
                 .map(voter -> "node " + nodeId(voter))
