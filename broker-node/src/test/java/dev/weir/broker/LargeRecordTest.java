@@ -74,6 +74,8 @@ class LargeRecordTest {
                 "internal.listen.address", "127.0.0.1:" + port,
                 "internal.advertised.address", link.address(),
                 "replica.lag.time.max.ms", String.valueOf(LAG_TIME_MS),
+                // Only the lag time may remove a follower from the ISR.
+                "broker.session.timeout.ms", "60000",
                 "message.max.bytes", String.valueOf(33 << 20));
     }
 
@@ -159,6 +161,7 @@ class LargeRecordTest {
     @Test
     void keepsFollowersInSyncDuringTransferLongerThanLagTime() {
         produce(client, new byte[1]);
+        awaitFullIsr();
         LINKS.forEach(link -> link.limit(SLOW_BYTES_PER_S));
 
         var receipt = produce(client, random(SLOW_BYTES_PER_S * (LAG_TIME_MS / 1_000 + 1)));
@@ -176,6 +179,10 @@ class LargeRecordTest {
 
         cluster.start(follower);
 
+        awaitFullIsr();
+    }
+
+    private void awaitFullIsr() {
         long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
         while (client.admin().describeTopic(topic).partitions().getFirst().isr().size() < 3) {
             assertThat(System.nanoTime() - deadlineNs).as("follower is in sync").isNegative();

@@ -22,6 +22,10 @@ public final class ThrottlingProxy implements AutoCloseable {
     private static final int CHUNK_BYTES = 4096;
     private static final byte[] END = new byte[0];
 
+    /// How much lateness of its thread the link makes up for. Without it, every late wake-up on a
+    /// busy machine would lower the rate.
+    private static final long CATCH_UP_NS = 100_000_000;
+
     /// More connections than the listener's backlog holds.
     private static final int BACKLOG_FILLERS = 16;
 
@@ -122,12 +126,18 @@ public final class ThrottlingProxy implements AutoCloseable {
 
     private void deliver(BlockingQueue<byte[]> queue, Socket to) {
         long deliveredBytes = 0;
+        long lateNs = 0;
         try (to) {
             for (var chunk = queue.take(); chunk.length > 0; chunk = queue.take()) {
                 long rate = bytesPerSecond;
                 if (rate > 0) {
                     to.getOutputStream().write(chunk);
-                    LockSupport.parkNanos(chunk.length * 1_000_000_000L / rate);
+                    long dueNs = System.nanoTime() + chunk.length * 1_000_000_000L / rate - lateNs;
+                    LockSupport.parkNanos(dueNs - System.nanoTime());
+                    lateNs =
+                            queue.isEmpty()
+                                    ? 0
+                                    : Math.clamp(System.nanoTime() - dueNs, 0, CATCH_UP_NS);
                 }
                 if (deliveredBytes < stallAtBytes
                         && deliveredBytes + chunk.length >= stallAtBytes) {

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.api.ApiClient.refusal;
+import static dev.weir.broker.api.ApiClient.refusalBeforeDeadline;
 import static dev.weir.broker.api.ApiClient.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -239,7 +240,7 @@ class AdminAndMetadataTest {
         var request = ListTopicsRequest.newBuilder().setMinMetadataOffset(1L << 40).build();
 
         var refused =
-                refusal(
+                refusalBeforeDeadline(
                         () ->
                                 client.metadata()
                                         .withDeadlineAfter(4, TimeUnit.SECONDS)

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -26,6 +27,7 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.net.StatusCodes;
+import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 
@@ -151,6 +153,22 @@ public record ApiClient(Channel channel) {
         }
         assertThat(thrown).isInstanceOf(StatusRuntimeException.class);
         return refusal(thrown);
+    }
+
+    /// Returns the error that a node sends shortly before the deadline of `call`. The call is
+    /// repeated only if it expired while this JVM was paused, because no margin covers every pause.
+    ///
+    /// @param call sets a new deadline each time
+    public static Refusal refusalBeforeDeadline(ThrowingCallable call) {
+        for (int attempt = 1; ; attempt++) {
+            var thrown = catchThrowable(call);
+            assertThat(thrown).isInstanceOf(StatusRuntimeException.class);
+            var trailers = io.grpc.Status.trailersFromThrowable(thrown);
+            boolean isAnswered = trailers != null && trailers.containsKey(ErrorMapping.REASON);
+            if (isAnswered || attempt == 3 || PauseDetector.instance().recentPausesMs(2_000) == 0) {
+                return refusal(thrown);
+            }
+        }
     }
 
     public static Refusal refusal(Throwable thrown) {

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /// Tests `max.compaction.lag.ms` (KIP-354) on three nodes.
 class MaxCompactionLagTest {
@@ -58,14 +59,21 @@ class MaxCompactionLagTest {
                 producer.send(ProducerRecord.of("idle", new byte[1], bytes)).join();
             }
         }
-        assertThat(segmentsContaining("obsolete-value")).isEqualTo(3);
+        await("replication", () -> segmentsContaining("obsolete-value") == 3);
 
         alter("idle", Map.of(MAX, "100"));
 
-        long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (segmentsContaining("obsolete-value") != 0
-                || segmentsContaining("current-value") != 3) {
-            assertThat(System.nanoTime()).as("time until compaction").isLessThan(deadline);
+        await(
+                "compaction",
+                () ->
+                        segmentsContaining("obsolete-value") == 0
+                                && segmentsContaining("current-value") == 3);
+    }
+
+    private static void await(String what, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime()).as("time until %s", what).isLessThan(deadline);
             LockSupport.parkNanos(50_000_000);
         }
     }

@@ -150,6 +150,7 @@ class LogAppendTimeTest {
 
     private static String create(String topic, Map<String, String> configs) {
         client.admin().createTopic(new NewTopic(topic, 1, 3, configs), false);
+        cluster.catchUp();
         return topic;
     }
 

@@ -112,9 +112,9 @@ class QuorumReplicationTest {
                 .noneMatch(voter -> voter.hasMatchIndex());
     }
 
-    /// Repeats assertions until they hold, for at most 20 seconds.
+    /// Repeats assertions until they hold, for at most 60 seconds.
     private static void eventually(Runnable assertions) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (true) {
             try {
                 assertions.run();

@@ -234,10 +234,10 @@ class ReplicationTransportTest {
         return sent;
     }
 
-    /// Whether nothing moves for a second.
+    /// Whether nothing moves for a second. Counts polls, so that a pause of the JVM is not taken
+    /// for that second.
     private static boolean stays(TestPeer leader, Lane lane) {
-        long until = System.nanoTime() + 1_000_000_000L;
-        while (System.nanoTime() < until) {
+        for (int poll = 0; poll < 200; poll++) {
             if (leader.transport.admits(FOLLOWER, lane, () -> {})) {
                 return false;
             }

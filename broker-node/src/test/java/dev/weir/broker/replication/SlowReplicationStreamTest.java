@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.ThrottlingProxy;
 import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.Lane;
 
 import org.junit.jupiter.api.AfterEach;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAccumulator;
 
 /// A replication stream on a link that needs longer for one frame than the stream may be silent.
 class SlowReplicationStreamTest {
@@ -31,12 +33,7 @@ class SlowReplicationStreamTest {
     @BeforeEach
     void connect() {
         addresses.put(LEADER, new Endpoint("127.0.0.1", link.port()));
-        // In a cold JVM the first attempt can time out. A replica then tries again, too.
-        while (leader.received.isEmpty()) {
-            follower.broken.clear();
-            follower.open(LEADER, Lane.IN_SYNC);
-            await("a session", () -> !leader.received.isEmpty() || !follower.broken.isEmpty());
-        }
+        follower.connect(leader, Lane.IN_SYNC);
         // Less than one HTTP/2 frame of 512 KiB per timeout.
         link.limit(200_000);
     }
@@ -82,11 +79,19 @@ class SlowReplicationStreamTest {
         await("a transfer", () -> follower.slowTransfers.get() > 0);
 
         link.limit(0);
-        long stoppedNs = System.nanoTime();
+        var pauses = PauseDetector.instance();
+        long stoppedMs = pauses.runningMs();
+        var extensionMs = new LongAccumulator(Math::max, 0);
 
-        await("the end", () -> !follower.broken.isEmpty() && !leader.broken.isEmpty());
-        // 1.2 to 1.6 s on an idle machine; gRPC's keepalive would need 11.5 s.
-        assertThat((System.nanoTime() - stoppedNs) / 1_000_000).isLessThan(5_000);
+        await(
+                "the end",
+                () -> {
+                    extensionMs.accumulate(pauses.timeoutExtensionMs());
+                    return !follower.broken.isEmpty() && !leader.broken.isEmpty();
+                });
+        // 1.2 to 1.6 s on an idle machine; gRPC's keepalive would need 11.5 s. Pauses of this
+        // process do not count, and repeated ones extend the timeout (ADR 0028).
+        assertThat(pauses.runningMs() - stoppedMs).isLessThan(5_000 + extensionMs.get());
     }
 
     private void push(int bytes) {

@@ -131,11 +131,23 @@ final class TestPeer implements ReplicaInbox, LinkMeters, AutoCloseable {
         transport.send(leader, lane, Messages.PARTITION, Messages.open(lane));
     }
 
-    /// The same, and waits until it has come.
+    /// The same, and waits until it has come. In a cold or busy JVM a handshake can time out; this
+    /// then tries again, as a replica does.
     void connect(TestPeer leader, Lane lane) {
         int before = leader.received.size();
+        var failure = new Broken(leader.nodeId, lane, Messages.PARTITION);
         open(leader.nodeId, lane);
-        await("a session", () -> leader.received.size() > before);
+        await(
+                "a session",
+                () -> {
+                    if (leader.received.size() > before) {
+                        return true;
+                    }
+                    if (broken.remove(failure)) {
+                        open(leader.nodeId, lane);
+                    }
+                    return false;
+                });
     }
 
     @Override
