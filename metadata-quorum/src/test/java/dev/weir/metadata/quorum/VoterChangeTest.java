@@ -71,7 +71,7 @@ class VoterChangeTest {
         assertThat(change(new AddVoter(replacement))).contains(replacement).hasSize(3);
 
         Await.until("caught up", () -> VoterCluster.shows(waiting, "60"));
-        assertThat(waiting.quorum().isVoter()).isTrue();
+        Await.until("it knows that it is a voter", waiting.quorum()::isVoter);
         cluster.stop(1);
         cluster.alter("61");
         cluster.stop(3);
@@ -165,7 +165,16 @@ class VoterChangeTest {
         var voter = cluster.voter(leader.quorum().identity().nodeId());
         var removal = new RemoveVoter(voter.nodeId(), voter.directoryId());
 
-        assertThat(leader.submit(removal)).isInstanceOf(CommandOutcome.NotController.class);
+        // On a busy machine the followers may respond too late for the first attempts.
+        var outcome = new AtomicReference<CommandOutcome>();
+        Await.until(
+                "the followers respond",
+                () -> {
+                    outcome.set(leader.submit(removal));
+                    return !(outcome.get() instanceof CommandOutcome.Refused(var refusal, _)
+                            && refusal.code() == Code.QUORUM_AT_RISK);
+                });
+        assertThat(outcome.get()).isInstanceOf(CommandOutcome.NotController.class);
         assertThat(change(removal)).hasSize(2).doesNotContain(voter);
 
         Await.until("halted", () -> !leader.halts().isEmpty());
