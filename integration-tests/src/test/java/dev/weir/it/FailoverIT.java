@@ -52,7 +52,7 @@ class FailoverIT {
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).kill();
             load.awaitMore(300);
-            assertThat(cluster.leader(client, topic, 0)).isNotEqualTo(leader);
+            Await.until("another leader", () -> cluster.leader(client, topic, 0) != leader);
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
@@ -84,7 +84,7 @@ class FailoverIT {
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).kill();
             load.awaitMore(300);
-            assertThat(cluster.leader(client, topic, 0)).isNotEqualTo(leader);
+            Await.until("another leader", () -> cluster.leader(client, topic, 0) != leader);
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
@@ -116,7 +116,7 @@ class FailoverIT {
             cluster.node(leader).pause();
             try {
                 load.awaitMore(300);
-                assertThat(cluster.leader(client, topic, 0)).isNotEqualTo(leader);
+                Await.until("another leader", () -> cluster.leader(client, topic, 0) != leader);
             } finally {
                 cluster.node(leader).resume();
             }

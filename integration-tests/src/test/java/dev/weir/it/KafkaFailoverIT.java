@@ -3,65 +3,84 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.client.WeirClient;
-
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
 
 /// Kafka's own producer and consumer, while the leader's process is killed and comes back.
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KafkaFailoverIT {
 
     private static final long PAUSE_LIMIT_MS = 10_000;
 
-    private Cluster cluster;
-    private WeirClient client;
+    /// Longer than any pause that a test accepts, and shorter than the load's delivery timeout.
+    private static final int LONG_TIMEOUT_MS = 100_000;
 
-    @BeforeAll
-    void startACluster(@TempDir Path directory) {
-        cluster = Cluster.start(directory, 3);
-        client = cluster.connect();
-    }
+    @TempDir private Path directory;
 
-    @AfterAll
-    void endIt() {
-        client.close();
-        cluster.close();
-    }
-
+    /// The timeouts that could end a pause are too long to do so, so failover must work without
+    /// them. The result does not depend on the speed of the machine.
     @Test
     void aKilledLeaderCostsKafkasClientsNoRecord() {
-        var topic = "kafka-failover";
-        cluster.createTopic(client, topic, 1);
-        var pace = new Load.Pace(1, Duration.ofMillis(1), Await.USUAL);
-        try (var load = new Load(topic, 1, cluster.connection(), pace)) {
-            load.addProducer(KafkaLoadClient.of(cluster.bootstrap()));
-            load.addReader(KafkaLoadClient.of(cluster.bootstrap()));
-            load.awaitMore(500);
-            int leader = cluster.leader(client, topic, 0);
-            load.takeLongestGapMs();
-            cluster.node(leader).kill();
-            load.awaitMore(500);
-            long killedMs = load.takeLongestGapMs();
+        var longLagTime =
+                new Cluster.Here() {
+                    @Override
+                    public String lines(int node) {
+                        return "replica.lag.time.max.ms=" + LONG_TIMEOUT_MS;
+                    }
+                };
+        try (var cluster = Cluster.start(directory, 3, longLagTime)) {
+            var kafka =
+                    KafkaLoadClient.of(cluster.bootstrap())
+                            .with("request.timeout.ms", LONG_TIMEOUT_MS)
+                            .with("socket.connection.setup.timeout.ms", LONG_TIMEOUT_MS)
+                            .with("socket.connection.setup.timeout.max.ms", LONG_TIMEOUT_MS);
+            killAndStopLeader(cluster, kafka, Await.USUAL.toMillis());
+        }
+    }
 
-            cluster.restart(leader);
-            cluster.awaitInSync(client, topic);
-            load.awaitMore(500);
+    /// Needs a quiet machine: a starved one detects failures up to 8 s later (ADR 0028).
+    @Test
+    @Tag("faults")
+    void failoverPausesDefaultClientsForLessThanTenSeconds() {
+        try (var cluster = Cluster.start(directory, 3)) {
+            killAndStopLeader(cluster, KafkaLoadClient.of(cluster.bootstrap()), PAUSE_LIMIT_MS);
+        }
+    }
 
-            cluster.node(cluster.leader(client, topic, 0)).terminate();
-            load.awaitMore(500);
-            long stoppedMs = load.takeLongestGapMs();
-            cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNode::start);
+    private static void killAndStopLeader(
+            Cluster cluster, KafkaLoadClient kafka, long pauseLimitMs) {
+        try (var client = cluster.connect()) {
+            var topic = "kafka-failover";
+            cluster.createTopic(client, topic, 1);
+            var pace = new Load.Pace(1, Duration.ofMillis(1), Await.USUAL);
+            try (var load = new Load(topic, 1, cluster.connection(), pace)) {
+                load.addProducer(kafka);
+                load.addReader(kafka);
+                load.awaitMore(500);
+                int leader = cluster.leader(client, topic, 0);
+                load.takeLongestGapMs();
+                cluster.node(leader).kill();
+                load.awaitMore(500);
+                long killedMs = load.takeLongestGapMs();
 
-            load.finish();
-            assertThat(killedMs).isLessThan(PAUSE_LIMIT_MS);
-            assertThat(stoppedMs).isLessThan(PAUSE_LIMIT_MS);
+                cluster.restart(leader);
+                cluster.awaitInSync(client, topic);
+                load.awaitMore(500);
+
+                cluster.node(cluster.leader(client, topic, 0)).terminate();
+                load.awaitMore(500);
+                long stoppedMs = load.takeLongestGapMs();
+                cluster.nodes().stream()
+                        .filter(node -> !node.isAlive())
+                        .forEach(ClusterNode::start);
+
+                load.finish();
+                assertThat(killedMs).isLessThan(pauseLimitMs);
+                assertThat(stoppedMs).isLessThan(pauseLimitMs);
+            }
         }
     }
 }

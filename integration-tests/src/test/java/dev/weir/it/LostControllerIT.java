@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 
 /// A controller whose process ends is followed at once: its broken connection is the sign.
 class LostControllerIT {
@@ -26,15 +27,7 @@ class LostControllerIT {
                 var client = cluster.connect()) {
             // Given followers that would wait for long. They join a leader: a first election with
             // such a timer might take as long.
-            var lost = cluster.controller(client);
-            for (var node : cluster.nodes()) {
-                if (node.id() != lost) {
-                    node.terminate();
-                    Files.writeString(node.config(), FAR + "\n", StandardOpenOption.APPEND);
-                    cluster.restart(node.id());
-                }
-            }
-            assertThat(cluster.controller(client)).isEqualTo(lost);
+            int lost = restartFollowersWithLongTimer(cluster, client);
 
             // When the controller's process ends
             cluster.node(lost).kill();
@@ -48,6 +41,27 @@ class LostControllerIT {
                         return now.isPresent() && now.getAsInt() != lost;
                     });
             cluster.awaitServing(client);
+        }
+    }
+
+    /// Returns the controller, which may change between the restarts on a busy machine.
+    private static int restartFollowersWithLongTimer(Cluster cluster, WeirClient client)
+            throws IOException {
+        var remaining = new ArrayList<>(cluster.nodes());
+        while (true) {
+            int controller = cluster.controller(client);
+            var follower =
+                    remaining.stream()
+                            .filter(node -> node.id() != controller)
+                            .findFirst()
+                            .orElse(null);
+            if (follower == null) {
+                return controller;
+            }
+            remaining.remove(follower);
+            follower.terminate();
+            Files.writeString(follower.config(), FAR + "\n", StandardOpenOption.APPEND);
+            cluster.restart(follower.id());
         }
     }
 }

@@ -18,8 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 class StartIT {
+
+    /// The warnings that a correctly configured node logs on a busy machine.
+    private static final Pattern SLOW_MACHINE =
+            Pattern.compile(
+                    "stood still for|work has been waiting for|not ready after|does not get done");
 
     @TempDir Path directory;
 
@@ -153,7 +159,12 @@ class StartIT {
 
         var log = new String(err.join(), UTF_8);
         assertThat(server.exitValue()).isZero();
-        assertThat(log.lines().filter(line -> line.contains(" WARN ")))
+        assertThat(
+                        log.lines()
+                                .filter(
+                                        line ->
+                                                line.contains(" WARN ")
+                                                        && !SLOW_MACHINE.matcher(line).find()))
                 .singleElement()
                 .asString()
                 .contains("listen.address=0.0.0.0:%d is not on loopback".formatted(port));
