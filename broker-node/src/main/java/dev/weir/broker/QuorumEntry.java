@@ -166,7 +166,7 @@ final class QuorumEntry {
         return ids.isEmpty()
                 ? ""
                 : "; quorum.voters omits these voters of the metadata log or lists another"
-                      + " directory for them: "
+                        + " directory for them: "
                         + ids
                         + ". Editing quorum.voters does not change the voters, and a reformatted"
                         + " node does not count towards the majority";

@@ -33,14 +33,14 @@ import java.util.concurrent.Callable;
                     + " discarded-TIME of each directory, and nothing is deleted. Records that no"
                     + " other node has are no longer served.",
             "At least one voter must keep its history. Otherwise the cluster does not start until"
-                + " the files of one voter are moved back.",
+                    + " the files of one voter are moved back.",
             "Without --execute it only shows what it would move."
         },
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:The files were listed or moved.",
             "1:The node is running, a directory is missing or is another node's, or quorum.voters"
-                + " does not list this node and another.",
+                    + " does not list this node and another.",
             "2:The command line is wrong."
         },
         footer = {
@@ -146,7 +146,7 @@ final class DiscardHistoryCommand implements Callable<Integer> {
             out.println(
                     isExecuted
                             ? "Start the node. Keep these directories at least until the cluster is"
-                                  + " healthy."
+                                    + " healthy."
                             : "Nothing was changed. Add --execute to move them.");
         }
         out.flush();

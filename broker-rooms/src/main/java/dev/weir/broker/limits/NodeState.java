@@ -55,7 +55,7 @@ public final class NodeState {
                                                                     + cause)
                                             .orElse(
                                                     "the node is starting; repeat a little"
-                                                        + " later")));
+                                                            + " later")));
             case READY -> Optional.empty();
             case STOPPING ->
                     Optional.of(
