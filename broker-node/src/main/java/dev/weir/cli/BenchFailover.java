@@ -15,7 +15,6 @@ import picocli.CommandLine.TypeConversionException;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -52,7 +51,6 @@ final class BenchFailover implements Callable<Integer> {
     private static final int NODES = 3;
     private static final int RUNS_MAX = 10_000;
     private static final int PARTITIONS_MAX = 10_000;
-    private static final Duration START = Duration.ofSeconds(90);
     private static final double NS_PER_MS = 1e6;
 
     /// Reads a victim's word.
@@ -147,7 +145,7 @@ final class BenchFailover implements Callable<Integer> {
         say("starting %d nodes in %s", NODES, directory);
         var isSound = false;
         try {
-            cluster.start(START);
+            cluster.start(spec.commandLine().getErr());
             isSound = report(runAll(cluster));
         } finally {
             isKept = !isSound;

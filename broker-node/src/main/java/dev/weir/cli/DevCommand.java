@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -44,7 +43,6 @@ import java.util.concurrent.CountDownLatch;
         })
 final class DevCommand implements Callable<Integer> {
 
-    private static final Duration START = Duration.ofSeconds(90);
     private static final int NODES_OF_NEW = 3;
 
     @Option(
@@ -109,8 +107,8 @@ final class DevCommand implements Callable<Integer> {
         Runtime.getRuntime()
                 .addShutdownHook(
                         new Thread(() -> stop(cluster, isTemporary ? home : null), "stop"));
-        cluster.start(START);
         var err = spec.commandLine().getErr();
+        cluster.start(err);
         for (var id : cluster.ids()) {
             reportEnd(id, cluster.node(id), err);
             err.printf("node %d serves at %s%n", id, cluster.address(id));

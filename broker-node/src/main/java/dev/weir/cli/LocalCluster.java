@@ -10,11 +10,13 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -52,20 +54,32 @@ final class LocalCluster {
         this.jvmOptions.addAll(jvmOptions);
     }
 
-    /// Starts all nodes at once: alone none of them has a quorum.
+    /// Starts all nodes at once, because none has a quorum alone. Waits until every node serves,
+    /// for as long as all processes are alive.
     ///
-    /// @param timeout until every node serves
-    /// @throws CommandFailure a port is taken, or a node ended or took too long; the others run
-    void start(Duration timeout) {
+    /// @param err receives progress lines if the start is slow
+    /// @throws CommandFailure if a port is taken or a node ends; the other nodes keep running
+    void start(PrintWriter err) {
         settings.values().forEach(DevDirectory::checkPortsAreFree);
-        var deadlineNs = System.nanoTime() + timeout.toNanos();
         configs.forEach((id, config) -> nodes.put(id, NodeProcess.start(config, jvmOptions)));
-        for (var node : nodes.values()) {
-            node.awaitReady(left(deadlineNs));
-        }
         try (var client = WeirClient.connect(bootstrap())) {
-            awaitServing(client, left(deadlineNs));
+            new StartupWait(err, System::nanoTime).await(() -> pendingStart(client));
         }
+    }
+
+    private Optional<String> pendingStart(WeirClient client) {
+        // All nodes are checked: the others would wait forever for a majority that has ended.
+        nodes.values().forEach(NodeProcess::checkStart);
+        for (var node : nodes.entrySet()) {
+            if (!node.getValue().isReady()) {
+                return Optional.of(
+                        "node %d is still starting (see %s)"
+                                .formatted(node.getKey(), node.getValue().log()));
+            }
+        }
+        return areServing(client)
+                ? Optional.empty()
+                : Optional.of("all nodes have started, but not all of them serve yet");
     }
 
     /// Starts one node again. Does not wait for it.

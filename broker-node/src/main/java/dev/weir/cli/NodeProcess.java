@@ -14,9 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.Future;
 
 /// A node in a process of its own: `weir server`, as an operator would run it.
 ///
@@ -90,28 +88,22 @@ final class NodeProcess {
         return line;
     }
 
-    /// Waits until the node serves.
+    /// Whether the node has reported that it serves.
+    boolean isReady() {
+        return firstLine.state() == Future.State.SUCCESS;
+    }
+
+    /// Checks a node that is starting. Does not block.
     ///
-    /// @throws CommandFailure when it ended or took too long, with the last line that it logged
-    void awaitReady(Duration timeout) {
-        try {
-            firstLine.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException e) {
-            throw new CommandFailure(
-                    "the node of " + config + " did not start: " + lastLogLine(), e);
-        } catch (TimeoutException e) {
-            throw new CommandFailure(
-                    "the node of "
-                            + config
-                            + " did not start in "
-                            + timeout.toSeconds()
-                            + " s: see "
-                            + log,
-                    e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CommandFailure("interrupted", e);
+    /// @throws CommandFailure if the process has ended, with the last line that it logged
+    void checkStart() {
+        if (!process.isAlive()) {
+            throw new CommandFailure("the node of " + config + " did not start: " + lastLogLine());
         }
+    }
+
+    Path log() {
+        return log;
     }
 
     long pid() {

@@ -89,7 +89,7 @@ final class QuickstartCommand implements Callable<Integer> {
         var cluster = new LocalCluster(configs, SHORT_LIFE);
         var cleanup = new Thread(() -> cleanUp(cluster, directory), "clean-up");
         Runtime.getRuntime().addShutdownHook(cleanup);
-        cluster.start(START);
+        cluster.start(spec.commandLine().getErr());
         say("started %d nodes: %s", NODES, cluster.bootstrap());
         try (var client = WeirClient.connect(cluster.bootstrap())) {
             var stage = prepare(client, cluster);
