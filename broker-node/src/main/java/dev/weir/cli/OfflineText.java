@@ -46,7 +46,8 @@ final class OfflineText {
                     .formatted(ids(partition.recovering(), " and "));
         }
         return "no replica is known to have everything;"
-                + " 'weir cluster elect-leaders --unclean' takes what there is and loses the rest";
+                + " 'weir cluster elect-leaders --unclean' takes what there is and loses the rest;"
+                + " if files are missing or corrupt, use 'weir topic salvage' instead";
     }
 
     private static String ids(List<Integer> nodes, String between) {

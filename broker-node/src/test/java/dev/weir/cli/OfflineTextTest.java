@@ -38,7 +38,7 @@ class OfflineTextTest {
     @Test
     void withoutAnyMemberOnlyAnUncleanElectionIsLeft() {
         assertThat(OfflineText.of(offline(NONE, NONE, NONE)).orElseThrow())
-                .contains("elect-leaders --unclean");
+                .contains("elect-leaders --unclean", "weir topic salvage");
     }
 
     @Test

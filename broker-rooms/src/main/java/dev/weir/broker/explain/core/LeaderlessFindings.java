@@ -20,6 +20,18 @@ public final class LeaderlessFindings {
                         + " --partition "
                         + facts.partition()
                         + " --unclean";
+        var salvage =
+                "'weir topic salvage "
+                        + facts.topic().name()
+                        + " --partition "
+                        + facts.partition()
+                        + "'";
+        var salvageAdvice =
+                "if files are missing or corrupt, "
+                        + salvage
+                        + " shows what is intact and can serve it";
+        // Only the controller knows of lost files on other replicas. It then refuses the election.
+        var instead = "; if a replica has missing or corrupt files, use " + salvage + " instead";
         if (!complete.isEmpty() && complete.stream().allMatch(node -> isRunning(facts, node))) {
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
@@ -28,15 +40,10 @@ public final class LeaderlessFindings {
                                     + " had all acknowledged records ("
                                     + Words.nodes(sorted(complete))
                                     + ") is running, but its log is not open")
-                    .advising(
-                            "the node's log names the cause; if files are missing or corrupt, 'weir"
-                                    + " topic salvage "
-                                    + facts.topic().name()
-                                    + " --partition "
-                                    + facts.partition()
-                                    + "' shows what is intact and can serve it");
+                    .advising("the node's log names the cause; " + salvageAdvice);
         }
         if (!complete.isEmpty()) {
+            var down = complete.stream().filter(node -> !isRunning(facts, node)).toList();
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
@@ -45,10 +52,14 @@ public final class LeaderlessFindings {
                                     + " has everything that was acknowledged, and may lead")
                     .advising(
                             "bring "
-                                    + Words.anyOf(complete)
+                                    + Words.anyOf(down)
                                     + " back"
-                                    + (complete.size() == 1 ? "" : ", one is enough")
-                                    + onlyIfLost(unclean));
+                                    + (down.size() == 1 ? "" : ", one is enough")
+                                    + (down.size() == complete.size()
+                                            ? onlyIfLost(unclean) + instead
+                                            : "; if that is impossible, the log of a running node"
+                                                    + " names the cause, and "
+                                                    + salvageAdvice));
         }
         if (!state.recovering().isEmpty()) {
             return Finding.of(
@@ -59,18 +70,27 @@ public final class LeaderlessFindings {
                                     + " what was only in memory, and the longest log that is left"
                                     + " is to lead")
                     .advising(
-                            "bring "
-                                    + Words.nodes(state.recovering())
-                                    + " back"
-                                    + (state.recovering().size() == 1 ? "" : ", all are needed")
-                                    + onlyIfLost(unclean));
+                            state.recovering().stream().allMatch(node -> isRunning(facts, node))
+                                    ? "all of them are running, so ask again; if there is still no"
+                                            + " leader, their logs name the cause, and "
+                                            + salvageAdvice
+                                    : "bring "
+                                            + Words.nodes(state.recovering())
+                                            + " back"
+                                            + (state.recovering().size() == 1
+                                                    ? ""
+                                                    : ", all are needed")
+                                            + onlyIfLost(unclean)
+                                            + instead);
         }
         return Finding.of(
                         FindingCode.NO_LEADER_NONE_COMPLETE,
                         List.of(),
                         "nobody leads, so nothing is written or read: no replica is known to have"
                                 + " everything that was acknowledged")
-                .advising("this lets any live replica lead, and loses what it does not have")
+                .advising(
+                        "this lets any live replica lead, and loses what it does not have"
+                                + instead)
                 .commanding(unclean);
     }
 

@@ -77,6 +77,30 @@ class PartitionFindingsTest {
     }
 
     @Test
+    void advisesSalvageIfOneMemberIsDownAndAnotherCannotOpenItsLog() {
+        scene.nobodyLeads();
+        scene.isr = List.of(3);
+        scene.elr = List.of(2);
+        scene.fenced(2);
+
+        assertThat(find(FindingCode.NO_LEADER_ONE_NEEDED).advice())
+                .startsWith("bring node 2 back;")
+                .contains("weir topic salvage t --partition 0")
+                .doesNotContain("--unclean");
+    }
+
+    @Test
+    void advisesSalvageIfAllRecoveringReplicasAreRunning() {
+        scene.nobodyLeads();
+        scene.isr = List.of();
+        scene.recovering = List.of(1, 3);
+
+        assertThat(find(FindingCode.NO_LEADER_ALL_NEEDED).advice())
+                .contains("weir topic salvage t --partition 0")
+                .doesNotContain("--unclean", "bring");
+    }
+
+    @Test
     void allThatRecoverAreNeeded() {
         scene.nobodyLeads();
         scene.isr = List.of();
@@ -95,7 +119,7 @@ class PartitionFindingsTest {
 
         var finding = find(FindingCode.NO_LEADER_NONE_COMPLETE);
 
-        assertThat(finding.advice()).contains("loses");
+        assertThat(finding.advice()).contains("loses", "weir topic salvage t --partition 0");
         assertThat(finding.command())
                 .isEqualTo("weir cluster elect-leaders --topic t --partition 0 --unclean");
     }
