@@ -146,6 +146,27 @@ public abstract sealed class LogException extends RuntimeException {
             this(path, position, expected, actual, OptionalLong.empty());
         }
 
+        /// Reports that no segment holds the offsets from `startOffset`, inclusive, to `endOffset`,
+        /// exclusive, although they had been durable.
+        ///
+        /// @param directory the partition's directory
+        public static CorruptLogException missingSegment(
+                Path directory, long startOffset, long endOffset) {
+            return new CorruptLogException(
+                    directory, "offsets " + startOffset + " to " + (endOffset - 1));
+        }
+
+        private CorruptLogException(Path directory, String offsets) {
+            super(
+                    directory,
+                    directory + ": no segment holds " + offsets + " (DURABLE_SEGMENT_MISSING)",
+                    null);
+            this.position = 0;
+            this.expected = offsets;
+            this.actual = "no segment";
+            this.nextOffset = OptionalLong.empty();
+        }
+
         private CorruptLogException(
                 Path path, long position, String expected, String actual, OptionalLong nextOffset) {
             super(

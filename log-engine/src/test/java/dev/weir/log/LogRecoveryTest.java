@@ -398,12 +398,15 @@ class LogRecoveryTest {
         LogFixture.flush(log);
         directory.checkpoint();
         var second = log.segments().get(1).baseOffset();
+        var third = log.segments().get(2).baseOffset();
         crash();
         disk.delete(file(second, SegmentFileName.LOG));
 
         assertThatThrownBy(this::reopen)
                 .isInstanceOf(LogException.CorruptLogException.class)
-                .hasMessageContaining("DURABLE_SEGMENT_MISSING");
+                .hasMessageContaining("DURABLE_SEGMENT_MISSING")
+                .hasMessageContaining("no segment holds offsets %d to %d", second, third - 1)
+                .hasMessageNotContaining(file(third, SegmentFileName.LOG).toString());
     }
 
     @Test

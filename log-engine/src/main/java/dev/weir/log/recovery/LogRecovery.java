@@ -162,6 +162,10 @@ public final class LogRecovery {
                             gap ? expected < request.recoveryPoint() : scan.durable(),
                             scan.isEmpty());
             var row = SegmentRecovery.decide(facts);
+            if (row == Row.DURABLE_SEGMENT_MISSING && !mayDiscard(row, scan)) {
+                throw LogException.CorruptLogException.missingSegment(
+                        files.directory(), expected, base);
+            }
             // A clean close leaves a small head as its last flush did.
             var isFlushedHead =
                     row == Row.WHOLE_HEAD && scan.end().offset() <= request.recoveryPoint();
@@ -169,7 +173,17 @@ public final class LogRecovery {
                 found(
                         base,
                         row.name(),
-                        scan.end() + " of " + scan.fileBytes() + " bytes; " + scan.detail());
+                        gap
+                                ? "offsets "
+                                        + expected
+                                        + " to "
+                                        + (base - 1)
+                                        + " are missing before this segment"
+                                : scan.end()
+                                        + " of "
+                                        + scan.fileBytes()
+                                        + " bytes; "
+                                        + scan.detail());
             }
             scan.mended().forEach(it -> found(base, "HEADER_MENDED", "at " + it.position()));
             var action =
