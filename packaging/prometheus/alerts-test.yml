@@ -294,7 +294,7 @@ tests:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
               runbook: docs/runbook.md#weirgcoverloaded
-              summary: 'Node 2 is stuck in garbage collection'
+              summary: 'Node 2 spends too much time in garbage collection pauses'
   - name: WeirConnectionsRefused
     interval: 1m
     input_series:

@@ -156,7 +156,7 @@ groups:
         expr: max by (job, node) (weir_cluster_findings{code="GC_OVERLOADED"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Node {{ $labels.node }} is stuck in garbage collection'
+          summary: 'Node {{ $labels.node }} spends too much time in garbage collection pauses'
           runbook: docs/runbook.md#weirgcoverloaded
       - alert: WeirConnectionsRefused
         expr: increase(weir_connection_refusals_total[5m]) > 0

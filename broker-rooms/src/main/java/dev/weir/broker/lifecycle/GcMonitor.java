@@ -52,10 +52,11 @@ public final class GcMonitor {
             return;
         }
         LOG.warn(
-                "This node is stuck in garbage collection: pauses took {}% of the last {} s, with a"
-                        + " heap of {} MiB. It gives up its leaderships where a healthy node can"
-                        + " take them, until pauses have been normal for {} s. Increase WEIR_HEAP"
-                        + " or reduce the load.",
+                "Garbage collection pauses took {}% of the last {} s. The heap of {} MiB may be too"
+                    + " small, or a lack of CPU or swapping may lengthen the pauses. This node"
+                    + " gives up its leaderships where a healthy node can take them, until pauses"
+                    + " have been normal for {} s. Check the machine's load. If it is normal,"
+                    + " increase WEIR_HEAP or reduce the node's load.",
                 detector.pausePercent(),
                 GcOverloadDetector.WINDOW_MS / 1_000,
                 Runtime.getRuntime().maxMemory() >> 20,

@@ -400,8 +400,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             int nodeId = PeerName.nodeId(peerId);
             if (healthyNodeIds.contains(nodeId)) {
                 LOG.warn(
-                        "Handing the controller role to node {} because this node is stuck in"
-                                + " garbage collection",
+                        "Handing the controller role to node {} because this node spends too much"
+                                + " time in garbage collection pauses",
                         nodeId);
                 if (transferTo(peerId) || !division.getInfo().isLeader()) {
                     return;

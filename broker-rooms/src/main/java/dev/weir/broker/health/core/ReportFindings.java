@@ -152,10 +152,12 @@ final class ReportFindings {
         if (report.machine().isGcOverloaded()) {
             degraded(
                     HealthCode.GC_OVERLOADED,
-                    node + " is stuck in garbage collection",
-                    "Healthy nodes lead its partitions where they have a replica in sync. Increase"
-                            + " its heap (WEIR_HEAP) or reduce its load. It can lead again once"
-                            + " its pauses have been normal for a while.");
+                    node + " spends too much time in garbage collection pauses",
+                    "Its heap may be too small, or a lack of CPU or swapping may lengthen the"
+                        + " pauses. Check the machine's load. If it is normal, increase the heap"
+                        + " (WEIR_HEAP) or reduce the node's load. Healthy nodes lead its"
+                        + " partitions where they have a replica in sync, until its pauses have"
+                        + " been normal for a while.");
         }
         var doubt = report.machine().clockDoubt();
         if (!doubt.isEmpty()) {

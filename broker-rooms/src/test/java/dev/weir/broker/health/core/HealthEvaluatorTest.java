@@ -284,8 +284,10 @@ class HealthEvaluatorTest {
     void reportsNodeStuckInGarbageCollection() {
         cluster.node(2).isGcOverloaded = true;
 
-        assertThat(only(HealthCode.GC_OVERLOADED, Status.DEGRADED, true).title())
-                .isEqualTo("Node 2 is stuck in garbage collection");
+        var finding = only(HealthCode.GC_OVERLOADED, Status.DEGRADED, true);
+        assertThat(finding.title())
+                .isEqualTo("Node 2 spends too much time in garbage collection pauses");
+        assertThat(finding.detail()).contains("heap", "lack of CPU");
     }
 
     @Test
