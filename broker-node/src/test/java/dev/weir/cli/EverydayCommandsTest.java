@@ -24,6 +24,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -163,10 +164,20 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void healthWaitSucceedsOnARunningCluster() {
-        assertThat(run("cluster", "health", "--wait")).isZero();
-        // A finding about the machine, such as a nearly full disk, does not prevent readiness.
-        assertThat(out.toString()).containsPattern("(?m)^(healthy: |ready for a rolling restart)");
+    @Timeout(120)
+    void healthWaitReportsARunningClusterAsHealthy() throws IOException {
+        var disk = Files.getFileStore(directory);
+        boolean isDiskNearlyFull = disk.getUsableSpace() < disk.getTotalSpace() / 10;
+        var expected = isDiskNearlyFull ? "(?s)degraded.*DISK_NEARLY_FULL.*" : "(?s)healthy: .*";
+
+        // A starved machine can cause findings that pass and do not prevent readiness.
+        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        do {
+            out.getBuffer().setLength(0);
+            assertThat(run("cluster", "health", "--wait")).isZero();
+        } while (!out.toString().matches(expected) && System.nanoTime() - endNs < 0);
+
+        assertThat(out.toString()).matches(expected);
     }
 
     @Test

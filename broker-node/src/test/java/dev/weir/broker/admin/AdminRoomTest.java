@@ -12,25 +12,17 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.AssignedOffset;
-import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderOffsets;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.metadata.controller.BrokerSession;
-import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
-import dev.weir.metadata.history.ImageAt;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.metadata.watch.ImageListener;
-import dev.weir.metadata.watch.MetadataWatch;
-import dev.weir.metadata.watch.Subscription;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +59,7 @@ class AdminRoomTest {
                         List.of(new TopicCreated(new UUID(1, 1), "__consumer_offsets")));
         room =
                 AdminRoom.of(
-                        new Metadata(image, new Controller()),
+                        new Controller(image),
                         followed,
                         new Access(Authorizer.ALLOW_ALL),
                         new ApiLimits(1, 1, 1, 1, 1, 1, PARTITIONS_MAX, 1),
@@ -125,7 +116,11 @@ class AdminRoomTest {
     }
 
     /// Carries out every creation.
-    private final class Controller implements ControllerGateway {
+    private final class Controller extends StubMetadata {
+
+        Controller(ClusterImage image) {
+            super(image);
+        }
 
         @Override
         public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
@@ -138,40 +133,6 @@ class AdminRoomTest {
                             new CommandResult.TopicMade(
                                     wanted.topicId(), wanted.name(), 0, List.of()),
                             COMMITTED_AT));
-        }
-
-        @Override
-        public BrokerSession openSession(int nodeId, UUID incarnation) {
-            throw new UnsupportedOperationException();
-        }
-    }
-
-    private record Metadata(ClusterImage image, ControllerGateway gateway)
-            implements MetadataSource {
-
-        @Override
-        public CompletionStage<ClusterImage> imageAtLeast(long offset) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Subscription subscribe(ImageListener listener) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public MetadataWatch watch(OptionalLong fromOffset, Runnable signal) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public CompletionStage<ImageAt> imageAt(long offset) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public QuorumStatus status() {
-            throw new UnsupportedOperationException();
         }
     }
 }

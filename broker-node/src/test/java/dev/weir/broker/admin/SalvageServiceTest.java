@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.metadata.AssignedOffset;
-import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.PartitionKey;
@@ -16,15 +15,11 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.LogSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.metadata.controller.BrokerSession;
-import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.history.ImageAt;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
@@ -32,9 +27,6 @@ import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.metadata.watch.ImageListener;
-import dev.weir.metadata.watch.MetadataWatch;
-import dev.weir.metadata.watch.Subscription;
 import dev.weir.replica.ReplicaSalvage;
 
 import org.junit.jupiter.api.Test;
@@ -44,7 +36,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -145,60 +136,20 @@ class SalvageServiceTest {
     }
 
     /// Elects a leader just before the salvage's election, which then changes nothing.
-    private static final class Cluster implements MetadataSource, ControllerGateway {
+    private static final class Cluster extends StubMetadata {
 
         private final int leader;
-        private ClusterImage image = imageLedBy(OptionalInt.empty());
 
         Cluster(int leader) {
+            super(imageLedBy(OptionalInt.empty()));
             this.leader = leader;
         }
 
         @Override
         public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
-            image = imageLedBy(OptionalInt.of(leader));
+            setImage(imageLedBy(OptionalInt.of(leader)));
             return CompletableFuture.completedStage(
                     new CommandOutcome.Committed(new CommandResult.Elected(new TreeSet<>()), 0));
-        }
-
-        @Override
-        public ClusterImage image() {
-            return image;
-        }
-
-        @Override
-        public ControllerGateway gateway() {
-            return this;
-        }
-
-        @Override
-        public BrokerSession openSession(int nodeId, UUID incarnation) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public CompletionStage<ClusterImage> imageAtLeast(long offset) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Subscription subscribe(ImageListener listener) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public MetadataWatch watch(OptionalLong fromOffset, Runnable signal) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public CompletionStage<ImageAt> imageAt(long offset) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public QuorumStatus status() {
-            throw new UnsupportedOperationException();
         }
     }
 }

@@ -9,6 +9,9 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.GeneratedPage;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.RealDisk;
 
@@ -28,6 +31,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -46,7 +50,11 @@ class MetricsPageTest {
                 var http = HttpClient.newHttpClient()) {
             refuseOnce(node);
 
-            var text = get(http, address, "/metrics").body();
+            // This metric has series only while there are findings.
+            node.node()
+                    .problems()
+                    .raise(new NodeProblem(HealthCode.OTHER, Severity.DEGRADED, "a test", "None."));
+            var text = awaitMetric(http, address, NodeMetric.CLUSTER_FINDINGS);
 
             var served = new TreeSet<String>();
             var name = Pattern.compile("(?m)^# TYPE (weir_\\S+) ").matcher(text);
@@ -59,8 +67,6 @@ class MetricsPageTest {
                     Arrays.stream(NodeMetric.values())
                             .map(NodeMetric::prometheusName)
                             .collect(Collectors.toCollection(TreeSet::new));
-            // It has series only while there are findings; HealthCommandTest checks them.
-            served.add(NodeMetric.CLUSTER_FINDINGS.prometheusName());
             assertThat(served).isEqualTo(listed);
             assertThat(text)
                     .contains("jvm_memory_used_bytes")
@@ -93,6 +99,19 @@ class MetricsPageTest {
             assertThat(get(http, address, "/metrics").body())
                     .contains("\nweir_node_doubted_clocks 1");
         }
+    }
+
+    /// Returns the first scrape that has `metric`, or the last one after 60 seconds.
+    private static String awaitMetric(HttpClient http, String address, NodeMetric metric)
+            throws Exception {
+        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        var text = get(http, address, "/metrics").body();
+        while (!text.contains("\n" + metric.prometheusName() + "{")
+                && System.nanoTime() - endNs < 0) {
+            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+            text = get(http, address, "/metrics").body();
+        }
+        return text;
     }
 
     private static void refuseOnce(TestNode node) {
