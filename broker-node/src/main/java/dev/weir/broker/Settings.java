@@ -10,6 +10,7 @@ import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.log.LogDirectoryConfig;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.name.Endpoint;
@@ -187,11 +188,14 @@ final class Settings {
     }
 
     static GroupSettings groups(BrokerConfig config) {
+        var retention = ConfigKeys.OFFSETS_RETENTION_MS;
         return new GroupSettings(
                 config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS),
                 GROUP_RECONNECT_MS,
                 GROUP_MEMBERS_MAX,
-                config.get(BrokerConfigKey.OFFSETS_RETENTION_MS));
+                Long.parseLong(
+                        config.dynamicDefaults()
+                                .getOrDefault(retention.name(), retention.defaultText())));
     }
 
     static ApiLimits limits(BrokerConfig config) {

@@ -45,6 +45,8 @@ class RetentionCommandsTest {
                                 Map.of(
                                         "retention.ms",
                                         id == 2 ? "1ms" : "-1",
+                                        "offsets.retention.ms",
+                                        id == 2 ? "1s" : "30d",
                                         "log.retention.check.interval.ms",
                                         "100ms"),
                         "127.0.0.1");
@@ -87,8 +89,25 @@ class RetentionCommandsTest {
         assertThat(health)
                 .contains(
                         "retention.ms is '1' in the file and '-1' in the cluster",
-                        "weir cluster config --config retention.ms=1")
+                        "offsets.retention.ms is '1000' in the file",
+                        "weir cluster config --config offsets.retention.ms=1000 --config"
+                            + " retention.ms=1")
                 .doesNotContain("Node 1: topic defaults");
+    }
+
+    @Test
+    void offsetsRetentionIsTheLongestOfTheFilesAndLoweringItNeedsConfirmation() {
+        var change = "cluster config --config offsets.retention.ms=20d";
+
+        var unconfirmed = run(change);
+
+        assertThat(unconfirmed.exitCode()).isEqualTo(1);
+        assertThat(unconfirmed.err())
+                .contains("from " + 30 * DAY_MS + " to " + 20 * DAY_MS, "--yes");
+        run(change + " --yes").succeeded();
+        assertThat(run("cluster config").succeeded()).contains(Long.toString(20 * DAY_MS));
+        // Returning to the longer initial value needs no confirmation.
+        run("cluster config --remove-config offsets.retention.ms").succeeded();
     }
 
     @Test

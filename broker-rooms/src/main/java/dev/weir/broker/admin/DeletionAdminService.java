@@ -98,10 +98,36 @@ public final class DeletionAdminService {
                 target instanceof ConfigScope.Topic(var topicId)
                         ? new ConfigAdmin.Scope.Topic(new TopicKey.ById(topicId))
                         : scope;
-        return apply(
-                new Request(target, values, isCheck, allowsDeletion),
-                caller,
-                isOnlyCheck -> admin.configs().alter(resolved, values, isOnlyCheck, caller));
+        var request = new Request(target, values, isCheck, allowsDeletion);
+        Function<Boolean, CompletionStage<Changed<CommandResult.Done>>> change =
+                isOnlyCheck -> admin.configs().alter(resolved, values, isOnlyCheck, caller);
+        if (isCheck
+                || allowsDeletion
+                || !values.containsKey(ConfigKeys.OFFSETS_RETENTION_MS.name())) {
+            return apply(request, caller, change);
+        }
+        return change.apply(true)
+                .thenCompose(
+                        _ -> {
+                            rejectShorterOffsetsRetention(request);
+                            return apply(request, caller, change);
+                        });
+    }
+
+    /// A plan covers only records, so every reduction needs confirmation.
+    private void rejectShorterOffsetsRetention(Request request) {
+        var key = ConfigKeys.OFFSETS_RETENTION_MS;
+        var before = metadata.image();
+        var after = DeletionPlanner.with(before, request.scope(), request.values());
+        long oldMs = planner.configs().resolver(before).forCluster(key).number();
+        long newMs = planner.configs().resolver(after).forCluster(key).number();
+        if (newMs < oldMs) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.DELETION_NOT_CONFIRMED,
+                            "lowering %s from %d to %d deletes the committed offsets of every group that has been without members and commits for longer; nothing was changed; confirm it with --yes (allow_deletion)"
+                                    .formatted(key.name(), oldMs, newMs)));
+        }
     }
 
     private record Request(

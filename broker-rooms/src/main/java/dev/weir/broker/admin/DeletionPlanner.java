@@ -150,7 +150,7 @@ record DeletionPlanner(
                 .log();
     }
 
-    private static ClusterImage with(
+    static ClusterImage with(
             ClusterImage image, ConfigScope scope, Map<String, Optional<String>> changes) {
         var values = image.configs().of(scope);
         for (var change : changes.entrySet()) {

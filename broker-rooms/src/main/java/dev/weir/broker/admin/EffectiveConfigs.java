@@ -138,6 +138,8 @@ public record EffectiveConfigs(BrokerConfig config) {
         values.add(
                 withNumericDefault(
                         value(minInsync, resolver.forCluster(minInsync)), replicationFactor));
+        var offsetsRetention = ConfigKeys.OFFSETS_RETENTION_MS;
+        values.add(value(offsetsRetention, resolver.forCluster(offsetsRetention)));
         for (var key : ConfigKeys.kept()) {
             var resolved = resolver.forBroker(key);
             if (resolved.source() != Source.DEFAULT) {

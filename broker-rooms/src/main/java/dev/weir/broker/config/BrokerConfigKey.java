@@ -345,16 +345,6 @@ public record BrokerConfigKey<T>(
                             + " before the connection is closed and its members' partitions go to"
                             + " others; and how long a static member may be away. The same on every"
                             + " node.");
-    public static final BrokerConfigKey<Long> OFFSETS_RETENTION_MS =
-            optional(
-                    "offsets.retention.ms",
-                    ConfigType.longInteger(1_000, Long.MAX_VALUE),
-                    "ms",
-                    String.valueOf(7 * DAY_MS),
-                    "How long a group's offsets are kept after its last member left and its last"
-                            + " commit. Set the same value on every node: each group's coordinator"
-                            + " applies its own file, so a lower value on one node deletes offsets"
-                            + " early.");
     public static final BrokerConfigKey<Integer> BATCH_MAX_BYTES =
             optional(
                     "batch.max.bytes",

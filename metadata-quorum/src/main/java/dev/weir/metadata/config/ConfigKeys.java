@@ -130,7 +130,9 @@ public final class ConfigKeys {
                     false,
                     EVERYWHERE,
                     "In a compacted topic, how long a record without a value, which deletes its"
-                            + " key, stays after everything before it was compacted.");
+                        + " key, stays after everything before it was compacted. A lower value"
+                        + " applies without a preview: a consumer that lags by more than this can"
+                        + " miss deletions and keep deleted keys.");
 
     /// How long records stay as they are.
     public static final ConfigKey MIN_COMPACTION_LAG_MS =
@@ -242,6 +244,19 @@ public final class ConfigKeys {
                     "Largest record batch, all of its bytes, as it is sent. A node's file says"
                             + " `batch.max.bytes`.");
 
+    /// Bounds how long the committed offsets of an empty group are kept.
+    public static final ConfigKey OFFSETS_RETENTION_MS =
+            new ConfigKey(
+                    "offsets.retention.ms",
+                    new ConfigKey.Type.WholeNumber(1_000, Long.MAX_VALUE),
+                    "ms",
+                    Long.toString(7 * DAY_MS),
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER, ConfigKey.Level.FILE),
+                    "How long a group's offsets are kept after its last member left and its last"
+                        + " commit. Lowering it needs confirmation (`--yes`); `--dry-run` does not"
+                        + " list the affected groups.");
+
     /// Keeps leaderships off a node.
     public static final ConfigKey LEADER_DRAIN =
             new ConfigKey(
@@ -299,6 +314,7 @@ public final class ConfigKeys {
                         TIMESTAMP_AFTER_MAX_MS,
                         TIMESTAMP_BEFORE_MAX_MS,
                         MAX_MESSAGE_BYTES,
+                        OFFSETS_RETENTION_MS,
                         LEADER_DRAIN,
                         LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
                         LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)) {

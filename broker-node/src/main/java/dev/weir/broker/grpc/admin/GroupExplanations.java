@@ -4,7 +4,6 @@ package dev.weir.broker.grpc.admin;
 import dev.weir.api.v1.ExplainGroupRequest;
 import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
-import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.explain.core.GroupFacts;
@@ -22,6 +21,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.Principal;
 import dev.weir.log.PartitionId;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.LogBounds;
@@ -81,8 +81,9 @@ final class GroupExplanations {
     }
 
     private Setting offsetsRetention() {
-        var value = context.metadata().configs().ofFile(BrokerConfigKey.OFFSETS_RETENTION_MS);
-        return new Setting(value.name(), value.value(), value.source());
+        var key = ConfigKeys.OFFSETS_RETENTION_MS;
+        var value = context.metadata().configs().resolver(image()).forCluster(key);
+        return new Setting(key.name(), value.value(), value.source());
     }
 
     private ExplainGroupResponse unknown(String group) {

@@ -2,7 +2,6 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.ConfigValue;
-import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.group.GroupTopic;
 import dev.weir.broker.group.classic.core.ClassicSettings;
 import dev.weir.broker.group.core.GroupSettings;
@@ -42,7 +41,7 @@ final class DerivedBrokerConfigs {
                     new Converted("log.roll.hours", ConfigKeys.SEGMENT_MS.name(), TimeUnit.HOURS),
                     new Converted(
                             "offsets.retention.minutes",
-                            BrokerConfigKey.OFFSETS_RETENTION_MS.name(),
+                            ConfigKeys.OFFSETS_RETENTION_MS.name(),
                             TimeUnit.MINUTES));
 
     private static final List<Computed> COMPUTED =

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// One group, and how far it got. Its members are those to whom the cluster assigns
@@ -31,7 +32,7 @@ final class Group {
     private static final long RETENTION_WITHOUT_OFFSETS_MS = 5 * 60_000;
 
     private final String name;
-    private final GroupSettings settings;
+    private final LongSupplier offsetsRetentionMs;
     private final GroupContents contents = new GroupContents();
     private final ConsumerGroup consumers;
     private final ClassicGroup classic;
@@ -47,9 +48,15 @@ final class Group {
     private long offsetsDeletedAtMs;
 
     /// @param config supplies the group's current configuration
-    Group(String name, GroupSettings settings, Supplier<GroupConfig> config, GroupMemory memory) {
+    /// @param offsetsRetentionMs supplies the cluster's current `offsets.retention.ms`
+    Group(
+            String name,
+            GroupSettings settings,
+            Supplier<GroupConfig> config,
+            LongSupplier offsetsRetentionMs,
+            GroupMemory memory) {
         this.name = name;
-        this.settings = settings;
+        this.offsetsRetentionMs = offsetsRetentionMs;
         this.consumers = new ConsumerGroup(name, settings, config, contents);
         this.classic = new ClassicGroup(settings.classic());
         this.footprint = new GroupFootprint(name, memory, contents, consumers, classic);
@@ -358,8 +365,8 @@ final class Group {
 
     private long retentionMs() {
         return contents.offsets().isEmpty()
-                ? Math.min(RETENTION_WITHOUT_OFFSETS_MS, settings.offsetsRetentionMs())
-                : settings.offsetsRetentionMs();
+                ? Math.min(RETENTION_WITHOUT_OFFSETS_MS, offsetsRetentionMs.getAsLong())
+                : offsetsRetentionMs.getAsLong();
     }
 
     private void forget(GroupTurn turn) {

@@ -2,7 +2,13 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicSettings;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.Map;
 
 /// Times and bounds of groups.
 ///
@@ -10,7 +16,7 @@ import dev.weir.metadata.config.GroupConfigKeys;
 ///   changed
 /// @param reconnectMs how long another member's partitions wait after its stream broke
 /// @param membersMax members of a group
-/// @param offsetsRetentionMs how long offsets outlive the last member and the last commit
+/// @param offsetsRetentionMs this node's own `offsets.retention.ms`; see [#offsetsRetentionMsIn]
 /// @param beatSessionMs how long a member without a stream may be silent, unless its group
 ///   configures another timeout
 /// @param gatheringMs how long an empty classic group waits for others after each that comes
@@ -44,6 +50,19 @@ public record GroupSettings(
                 BEAT_SESSION_MS,
                 GATHERING_MS,
                 OPEN_ID_MS);
+    }
+
+    /// Returns how long offsets outlive the last member and the last commit. This is the cluster's
+    /// value; the node's own applies only until the founding nodes have reported theirs (ADR 29).
+    long offsetsRetentionMsIn(ClusterImage image) {
+        var key = ConfigKeys.OFFSETS_RETENTION_MS;
+        var file = Map.of(key.name(), Long.toString(offsetsRetentionMs));
+        // The node id does not affect the cluster's value.
+        var resolved = new ConfigResolver(image, -1, file).forCluster(key);
+        return resolved.source() == ConfigResolver.Source.DEFAULT
+                        && TopicDefaults.awaitedNodes(image).isEmpty()
+                ? offsetsRetentionMs
+                : resolved.number();
     }
 
     ClassicSettings classic() {

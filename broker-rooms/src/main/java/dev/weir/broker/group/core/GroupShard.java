@@ -35,6 +35,7 @@ public final class GroupShard {
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private ClusterImage image = ClusterImage.EMPTY;
     private ConfigsImage configs = ConfigsImage.EMPTY;
+    private long offsetsRetentionMs = Long.MAX_VALUE;
 
     /// Being appended. **Invariant:** at most one at a time.
     private @Nullable GroupTurn underWay;
@@ -125,6 +126,7 @@ public final class GroupShard {
         }
         image = current;
         configs = current.configs();
+        offsetsRetentionMs = settings.offsetsRetentionMsIn(current);
         if (isNews) {
             groups.values().forEach(Group::topicsChanged);
             unsettled.addAll(groups.keySet());
@@ -165,6 +167,7 @@ public final class GroupShard {
                                 name,
                                 settings,
                                 () -> GroupConfig.of(name, configs, settings),
+                                () -> offsetsRetentionMs,
                                 memory));
     }
 

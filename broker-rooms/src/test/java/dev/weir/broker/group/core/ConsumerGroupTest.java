@@ -6,7 +6,13 @@ import static dev.weir.broker.group.core.GroupFixture.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.record.ConfigSet;
+
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.HashSet;
 import java.util.List;
@@ -401,6 +407,36 @@ class ConsumerGroupTest {
 
         groups.pass(999_999);
         groups.failOver();
+        assertThat(offset("t", 0)).isEqualTo(9);
+        groups.pass(1);
+
+        assertThat(groups.shard.groups()).isEmpty();
+    }
+
+    /// The node's own value is 1,000,000 ms. An empty key means that no founding file had one.
+    @ParameterizedTest
+    @CsvSource({
+        "initial.offsets.retention.ms, 3000000",
+        "offsets.retention.ms, 3000000",
+        "offsets.retention.ms, 5000",
+        "'', 604800000"
+    })
+    void expiresOffsetsByTheClustersRetentionInsteadOfTheNodes(String key, long retentionMs) {
+        groups.createTopic("t", 1);
+        long first = groups.join("t");
+        groups.commit(first, 1, partition("t", 0), 9);
+        groups.on(new GroupEvent.Left(first));
+        var cluster = new ConfigScope.Cluster();
+        groups.image =
+                groups.image.with(List.of(new ConfigSet(cluster, TopicDefaults.AWAITED_NODES, "")));
+        if (!key.isEmpty()) {
+            groups.image =
+                    groups.image.with(
+                            List.of(new ConfigSet(cluster, key, Long.toString(retentionMs))));
+        }
+        groups.createTopic("other", 1);
+
+        groups.pass(retentionMs - 1);
         assertThat(offset("t", 0)).isEqualTo(9);
         groups.pass(1);
 

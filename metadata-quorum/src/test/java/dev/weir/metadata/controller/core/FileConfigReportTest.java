@@ -43,6 +43,8 @@ class FileConfigReportTest {
         "retention.ms, -1, -1, 5000, -1",
         "retention.ms, 5000, 5000, , 604800000",
         "retention.ms, 5000, 5000, 5000, 5000",
+        "offsets.retention.ms, 5000, 5000, , 604800000",
+        "offsets.retention.ms, 2592000000, 5000, , 2592000000",
         "retention.bytes, 100, 100, , -1",
         "retention.bytes, 100, 300, 200, 300",
         "cleanup.policy, compact, compact, , ''",
