@@ -56,7 +56,8 @@ class ExamplesIT {
             cluster.createTopic(client, TOPIC, 3);
             var nodes = cluster.bootstrap();
             var orders = orders(0, 400);
-            try (var consumer = consumer(language, nodes);
+            try (var _ = Load.startInBackground(cluster, client);
+                    var consumer = consumer(language, nodes);
                     var producer = producer(language, nodes)) {
 
                 // When nodes die in the middle of the work

@@ -53,7 +53,8 @@ class GroupIT {
         var sent = ConcurrentHashMap.<String>newKeySet();
         var isOver = new AtomicBoolean();
         var producer = Thread.ofPlatform().start(() -> produce("storm", sent, isOver));
-        try (var members = new GroupMembers(cluster.connection(), "stormy", "storm")) {
+        try (var _ = Load.startInBackground(cluster, client);
+                var members = new GroupMembers(cluster.connection(), "stormy", "storm")) {
             var any = members.join();
             members.join();
             members.join();

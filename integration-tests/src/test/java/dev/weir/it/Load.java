@@ -119,6 +119,21 @@ final class Load implements AutoCloseable {
         return load;
     }
 
+    /// Applies the health rule to a test that has clients of its own. Writes and reads 20 records a
+    /// second on a separate topic with one partition for each node. [#close] asserts the rule.
+    static Load startInBackground(Cluster cluster, WeirClient admin) {
+        var topic = "background";
+        int partitions = cluster.nodes().size();
+        cluster.createTopic(admin, topic, partitions);
+        var pace = new Pace(1, Duration.ofMillis(50), Await.USUAL);
+        var load = new Load(topic, partitions, cluster.connection(), pace);
+        var client = WeirLoadClient.connect(cluster.connection(), Compression.NONE);
+        load.addProducer(client);
+        load.addReader(client);
+        load.awaitMore(partitions);
+        return load;
+    }
+
     /// Starts a producer. The load closes the client, here and in the other `add` methods.
     void addProducer(LoadClient client) {
         producers.add(startThread("producer", client, () -> produce(client)));

@@ -29,18 +29,20 @@ class LostControllerIT {
             // such a timer might take as long.
             int lost = restartFollowersWithLongTimer(cluster, client);
 
-            // When the controller's process ends
-            cluster.node(lost).kill();
+            try (var _ = Load.startInBackground(cluster, client)) {
+                // When the controller's process ends
+                cluster.node(lost).kill();
 
-            // Then another one takes over
-            Await.until(
-                    "another controller",
-                    WAIT,
-                    () -> {
-                        var now = client.admin().describeCluster().controllerId();
-                        return now.isPresent() && now.getAsInt() != lost;
-                    });
-            cluster.awaitServing(client);
+                // Then another one takes over
+                Await.until(
+                        "another controller",
+                        WAIT,
+                        () -> {
+                            var now = client.admin().describeCluster().controllerId();
+                            return now.isPresent() && now.getAsInt() != lost;
+                        });
+                cluster.awaitServing(client);
+            }
         }
     }
 

@@ -96,7 +96,9 @@ class MixedGroupIT {
                                     == PARTITIONS;
                 });
 
-        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+        var all = IntStream.range(0, RECORDS).mapToObj(String::valueOf).collect(Collectors.toSet());
+        try (var _ = Load.startInBackground(cluster, client);
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
             for (int i = 0; i < RECORDS; i++) {
                 var value = String.valueOf(i).getBytes(StandardCharsets.UTF_8);
                 producer.send(ProducerRecord.of("mixed", value, value));
@@ -106,9 +108,8 @@ class MixedGroupIT {
                 }
             }
             producer.flush(Duration.ofSeconds(30));
+            Await.until("all is read", () -> read.times.keySet().containsAll(all));
         }
-        var all = IntStream.range(0, RECORDS).mapToObj(String::valueOf).collect(Collectors.toSet());
-        Await.until("all is read", () -> read.times.keySet().containsAll(all));
         read.isEnding = true;
         for (var member : members) {
             member.join(TimeUnit.SECONDS.toMillis(30));

@@ -61,24 +61,26 @@ class RefillIT {
         Cli.write(producer.getOutputStream(), text, 0, half);
         Await.until("a part of the text", () -> highWatermark("text") > LINES / 10);
 
-        // When the leader dies while the producer goes on
-        var leader = cluster.leader(client, "text", 0);
-        cluster.node(leader).kill();
-        Cli.write(producer.getOutputStream(), text, half, text.length);
-        Cli.close(producer.getOutputStream());
-        Cli.await(producer, out, err).assertSucceeded();
+        try (var _ = Load.startInBackground(cluster, client)) {
+            // When the leader dies while the producer goes on
+            var leader = cluster.leader(client, "text", 0);
+            cluster.node(leader).kill();
+            Cli.write(producer.getOutputStream(), text, half, text.length);
+            Cli.close(producer.getOutputStream());
+            Cli.await(producer, out, err).assertSucceeded();
 
-        // Then every line is there once, in its place
-        assertTextIs(text);
+            // Then every line is there once, in its place
+            assertTextIs(text);
 
-        // And when all three have died and are back
-        cluster.restart(leader);
-        cluster.awaitInSync(client, "text");
-        cluster.nodes().forEach(ClusterNode::signalKill);
-        cluster.nodes().forEach(ClusterNode::kill);
-        cluster.nodes().forEach(ClusterNode::start);
-        cluster.nodes().forEach(ClusterNode::awaitReady);
-        cluster.awaitServing(client);
+            // And when all three have died and are back
+            cluster.restart(leader);
+            cluster.awaitInSync(client, "text");
+            cluster.nodes().forEach(ClusterNode::signalKill);
+            cluster.nodes().forEach(ClusterNode::kill);
+            cluster.nodes().forEach(ClusterNode::start);
+            cluster.nodes().forEach(ClusterNode::awaitReady);
+            cluster.awaitServing(client);
+        }
 
         // Then it still is
         assertTextIs(text);
