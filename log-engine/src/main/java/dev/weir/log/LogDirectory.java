@@ -28,13 +28,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /// One data directory: its lock, its identity, its budgets, and the partitions in it.
 ///
@@ -412,18 +415,50 @@ public final class LogDirectory implements AutoCloseable {
     public void checkpoint() {
         disk.closeUnused();
         context.maps().dropUnused();
+        var unflushed = firstRecoveryPoints();
+        flushEpochs(unflushed);
         lock.lock();
         try {
-            var now = new TreeMap<>(closedAt);
-            open.forEach(
-                    (partition, log) -> {
-                        now.put(partition, log.durableEndOffset());
-                        log.settle();
-                    });
+            var now = durableEndOffsets();
+            open.values().forEach(PartitionLog::settle);
+            now.entrySet().removeIf(point -> isFirst(point) && !unflushed.contains(point.getKey()));
             writeRecoveryPoints(now);
-            closedAt.clear();
+            closedAt.keySet().removeAll(now.keySet());
         } finally {
             lock.unlock();
+        }
+    }
+
+    /// Returns the partitions that are about to get their first recovery point.
+    private Set<PartitionId> firstRecoveryPoints() {
+        lock.lock();
+        try {
+            return durableEndOffsets().entrySet().stream()
+                    .filter(this::isFirst)
+                    .map(Map.Entry::getKey)
+                    .collect(Collectors.toCollection(TreeSet::new));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean isFirst(Map.Entry<PartitionId, Long> point) {
+        return point.getValue() > 0 && !recoveryPoints.containsKey(point.getKey());
+    }
+
+    private Map<PartitionId, Long> durableEndOffsets() {
+        var offsets = new TreeMap<>(closedAt);
+        open.forEach((partition, log) -> offsets.put(partition, log.durableEndOffset()));
+        return offsets;
+    }
+
+    /// A log's first flush does not wait for its epoch history. Below the recovery point, recovery
+    /// needs that history to recognize a corrupt leader epoch, which no batch checksum covers.
+    private void flushEpochs(Set<PartitionId> partitions) {
+        if (partitions.size() >= MANY_LOGS && volume.isPresent()) {
+            volume.orElseThrow().flush();
+        } else {
+            partitions.forEach(partition -> files(partition).flushEpochs());
         }
     }
 

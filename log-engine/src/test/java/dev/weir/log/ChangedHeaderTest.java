@@ -16,6 +16,7 @@ import dev.weir.log.disk.DiskFile;
 import dev.weir.log.segment.SegmentFileName;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -175,6 +176,52 @@ class ChangedHeaderTest {
                         assertThatThrownBy(() -> log.read(12, 1, 14, true))
                                 .isInstanceOf(LogException.CorruptLogException.class);
                     }
+                }
+            }
+        }
+    }
+
+    @Test
+    void recoveryPointIsNotRecordedBeforeFirstEpochHistoryIsDurable() {
+        var disk = new SimulatedDisk();
+        var fresh = LogFixture.formatted(disk, DIRECTORY);
+        try (var directory = fresh.open();
+                var log = LogFixture.log(directory)) {
+            log.append(LogFixture.batch("00", 2), 0, 0);
+            LogFixture.flush(log);
+            directory.checkpoint();
+            var afterPowerLoss = disk.crashed(CrashPolicy.none());
+
+            flip(afterPowerLoss, LEADER_EPOCH_AT, 3);
+
+            assertThat(opened(afterPowerLoss)).isEqualTo(LogFixture.batches(log, 0, 10_000));
+        }
+    }
+
+    @Test
+    void producerStatesAreRebuiltPastCorruptOffsetDeltaOrRecordCount() {
+        for (int field :
+                List.of(
+                        RecordBatchFormat.LAST_OFFSET_DELTA_AT,
+                        RecordBatchFormat.RECORD_COUNT_AT)) {
+            for (int bit = 0; bit < Integer.SIZE; bit++) {
+                var disk = new SimulatedDisk();
+                try (var directory = LogFixture.formatted(disk, DIRECTORY).open();
+                        var log = LogFixture.log(directory)) {
+                    // The second producer's only batch is truncated, which needs a rebuild.
+                    for (int sequence = 0; sequence < 3; sequence++) {
+                        log.append(LogFixture.batchOf(1, sequence, "a"), 0, 0);
+                    }
+                    log.append(LogFixture.batchOf(2, 0, "a"), 0, 0);
+                    LogFixture.flush(log);
+                    directory.checkpoint();
+                    flip(disk, field + bit / Byte.SIZE, bit % Byte.SIZE);
+
+                    assertThat(log.truncateTo(3)).isEqualTo(3);
+
+                    assertThat(log.producers().lastOffsets())
+                            .as("bit %d at %d", bit, field)
+                            .containsExactly(2L);
                 }
             }
         }

@@ -277,6 +277,15 @@ public final class PartitionFiles {
         epochsFile().writeUnflushed(epochs.encode());
     }
 
+    /// Makes the content that [#writeFirstEpochs] wrote durable. Does nothing without the file.
+    public void flushEpochs() {
+        try (var file = disk().open(epochsFile().path())) {
+            file.flush();
+        } catch (LogException.MissingFileException _) {
+            // The partition was deleted, or the history is rebuilt when its log is opened.
+        }
+    }
+
     /// The log start offset that a reset or a removal set.
     public OptionalLong readLogStart() {
         return read(logStartFile())

@@ -464,7 +464,8 @@ public final class SegmentReader {
         return new SegmentIndex.Entry(offset, position, maxTimestampMs, chain);
     }
 
-    /// Shows every batch header from a position on, in order. Waits for the disk.
+    /// Passes every batch header from an offset on to `visitor`, in order. Skips a batch whose last
+    /// offset is corrupt, and marks the segment as damaged. Blocks on I/O.
     ///
     /// @param fromOffset batches that end at or below it are passed over
     /// @param endOffset stops before the first batch that reaches above it
@@ -479,7 +480,30 @@ public final class SegmentReader {
         try (var headers =
                 BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
             while (position < end) {
-                var batch = headers.at(position, end);
+                var batch = headers.framedAt(position, end);
+                if (batch.recordCount() - 1L != batch.lastOffsetDelta()
+                        && batch.baseOffset() >= 0) {
+                    // The batch is compacted, or one of the two fields is corrupt.
+                    int following = position + batch.sizeBytes();
+                    long limit =
+                            following < end
+                                    ? headers.framedAt(following, end).baseOffset()
+                                    : segment.endOffset();
+                    batch = headers.framedAt(position, end);
+                    boolean hasPlausibleOffsets =
+                            batch.nextOffset() == limit
+                                    || (batch.nextOffset() < limit
+                                            && batch.recordCount() - 1L < batch.lastOffsetDelta()
+                                            && batch.lastOffsetDelta() >= 0);
+                    if (!hasPlausibleOffsets) {
+                        segment.noteDamage();
+                        position = following;
+                        continue;
+                    }
+                } else {
+                    batch = headers.at(position, end);
+                }
+
                 if (batch.nextOffset() > endOffset) {
                     return;
                 }
