@@ -470,7 +470,10 @@ final class PartitionChecker {
 
     /// Whether a replica with an old disk still lacks what is committed.
     private boolean isOld(ReplicaShadow replica) {
-        replica.isOldUntold &= Math.min(replica.length, replica.durableEnd) < committed.end();
+        // An old disk can also be long enough, with records that were never committed.
+        replica.isOldUntold &=
+                Math.min(replica.length, replica.durableEnd) < committed.end()
+                        || (committed.end() > 0 && !committed.isIn(replica, committed.end() - 1));
         return replica.isOldUntold;
     }
 

@@ -64,11 +64,10 @@ class SimulatorTest {
         assertThat(Scenario.VOTERS.run(seed, false).violation()).isNull();
     }
 
-    /// In 2009 a corrupt last offset delta moved a truncation below the high watermark. In 7711
-    /// recovery rejected a repaired batch because the index had its corrupt timestamp. In the
-    /// others a corrupt batch contained the log start offset.
+    /// Each of these combines corruption with a truncation, a restart or deleted records, except
+    /// for 14192, where a restored disk has more records than were committed.
     @ParameterizedTest
-    @ValueSource(longs = {2009, 7711, 9340, 11084})
+    @ValueSource(longs = {2009, 7711, 9340, 11084, 13247, 14192, 16051})
     void clusterSeedsThatFoundBugsHold(long seed) {
         assertThat(Scenario.CLUSTER.run(seed, false).violation()).isNull();
     }
