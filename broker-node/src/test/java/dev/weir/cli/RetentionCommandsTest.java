@@ -91,7 +91,7 @@ class RetentionCommandsTest {
                         "retention.ms is '1' in the file and '-1' in the cluster",
                         "offsets.retention.ms is '1000' in the file",
                         "weir cluster config --config offsets.retention.ms=1000 --config"
-                            + " retention.ms=1")
+                                + " retention.ms=1")
                 .doesNotContain("Node 1: topic defaults");
     }
 
