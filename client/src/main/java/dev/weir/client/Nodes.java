@@ -132,6 +132,20 @@ final class Nodes implements AutoCloseable {
         return all.get(current % all.size());
     }
 
+    /// Returns a node to ask whether `leader` still leads. That is another node if one is
+    /// reachable, because a leader that is partitioned from the cluster does not know that it was
+    /// replaced.
+    String witnessOf(String leader) {
+        var usual = anyAddress();
+        if (!isDirect() || !usual.equals(leader)) {
+            return usual;
+        }
+        return entries.stream()
+                .filter(address -> !address.equals(leader) && !unreachable.contains(address))
+                .findFirst()
+                .orElse(usual);
+    }
+
     /// How many nodes can be tried one after the other.
     int count() {
         return entries.size();

@@ -127,6 +127,10 @@ final class ProducerWire implements SenderLoop.Wire {
     @Override
     public void suspect(String node) {
         nodes.suspect(node);
+        if (!nodes.witnessOf(node).equals(nodes.anyAddress())) {
+            // The lookups that follow must not go to the node that they are about.
+            nodes.next(node);
+        }
     }
 
     @Override

@@ -43,7 +43,7 @@ final class SilenceWatch {
             if (assignment.call != null && nowNs - assignment.heardAtNs > SILENCE_NS) {
                 assignment.heardAtNs = nowNs;
                 if (asked.add(assignment.partition.topic())) {
-                    ask(assignment.partition.topic());
+                    ask(assignment.partition.topic(), nodes.witnessOf(assignment.call.node()));
                 }
             }
         }
@@ -71,8 +71,7 @@ final class SilenceWatch {
         }
     }
 
-    private void ask(String topic) {
-        var address = nodes.anyAddress();
+    private void ask(String topic, String address) {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(Descriptions.topicRef(topic)).build();
         MetadataServiceGrpc.newStub(nodes.channel(address))

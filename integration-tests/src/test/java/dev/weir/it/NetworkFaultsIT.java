@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Three nodes on three hosts, and a network that loses packets without a trace.
 @Tag("faults")
@@ -157,7 +158,15 @@ class NetworkFaultsIT {
     void aLeaderThatIsCutOffFromTheOthersAcknowledgesNothing() {
         var topic = cluster.createTopicLedBy(client, "cut-off", false);
         var leader = cluster.leader(client, topic, 0);
-        try (var load = Load.start(topic, 1, cluster.connection())) {
+        // The clients also look up leaders at that node, which still takes itself for the leader.
+        var leaderFirst =
+                ConnectionConfig.of(
+                        cluster.node(leader).address()
+                                + ","
+                                + cluster.node(leader % 3 + 1).address());
+        try (var load = Load.start(topic, 1, leaderFirst)) {
+            load.awaitMore(100);
+            load.takeLongestGapMs();
             for (var node : cluster.nodes()) {
                 if (node.id() != leader) {
                     network.dropBoth(leader, node.id());
@@ -166,8 +175,22 @@ class NetworkFaultsIT {
             Await.until(
                     "another leader", () -> leaderSeenFrom(leader == 1 ? 2 : 1, topic) != leader);
             load.awaitMore(300);
-
+            assertThat(load.takeLongestGapMs())
+                    .isLessThan(leaderFirst.requestTimeout().toMillis() * 2 / 3);
+            try (var near = WeirClient.connect(leaderFirst);
+                    var reader = near.reader(ReaderConfig.DEFAULT)) {
+                reader.assign(topic, StartPosition.EARLIEST);
+                long wanted = load.acknowledged();
+                var read = new AtomicLong();
+                Await.until(
+                        "a reader finds the new leader",
+                        () -> read.addAndGet(reader.poll(Duration.ofMillis(100)).size()) >= wanted);
+            }
             network.heal();
+            // Until then the old leader reports its old ISR and its old end offset.
+            Await.until(
+                    "the old leader knows of the new one",
+                    () -> leaderSeenFrom(leader, topic) != leader);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
             // What the old leader had acknowledged meanwhile would be lost now.
