@@ -14,6 +14,7 @@
 
   <properties>
     <weir.it.groups>${weir.test.groups}</weir.it.groups>
+    <weir.it.parallel>true</weir.it.parallel>
     <weir.it.excludedGroups>faults,examples,console,differential,${weir.test.excludedGroups}</weir.it.excludedGroups>
   </properties>
 
@@ -92,6 +93,7 @@
           <excludedGroups>${weir.it.excludedGroups}</excludedGroups>
           <systemPropertyVariables>
             <weir.it.repository>${session.localRepository.basedir}</weir.it.repository>
+            <junit.jupiter.execution.parallel.enabled>${weir.it.parallel}</junit.jupiter.execution.parallel.enabled>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -105,6 +107,8 @@
       <properties>
         <weir.it.groups>faults</weir.it.groups>
         <weir.it.excludedGroups/>
+        <!-- These tests measure pauses, and one of them starves the machine. -->
+        <weir.it.parallel>false</weir.it.parallel>
       </properties>
     </profile>
     <profile>
