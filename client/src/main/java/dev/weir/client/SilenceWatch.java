@@ -66,6 +66,8 @@ final class SilenceWatch {
                         && (partition.getLeaderEpoch() > assignment.cursor.leaderEpoch()
                                 || assignment.replica.isLeftBehind(partition))) {
                     moved.add(assignment);
+                    // The old leader may name itself when the reader looks up the new one.
+                    nodes.next(call.node());
                 }
             }
         }
