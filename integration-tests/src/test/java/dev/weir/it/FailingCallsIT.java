@@ -4,6 +4,7 @@ package dev.weir.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -124,7 +125,9 @@ class FailingCallsIT {
     void aNodeWhoseFlushesHangMakesWayAndComesBackByItself(boolean ofController) {
         var node = ofController ? cluster.node(cluster.controller(client)) : other();
         var topic = createTopic();
-        try (var load = Load.start(topic, PARTITIONS, cluster.connection())) {
+        // The clients start at the faulty node, whose metadata will be stale.
+        var faultyFirst = ConnectionConfig.of(node.address() + "," + cluster.bootstrap());
+        try (var load = Load.start(topic, PARTITIONS, faultyFirst)) {
             meet(node, new Fault("fsync,fdatasync", "HANG", 0, "*/data/*"), topic, load);
             disks.heal(node.id());
             finish(topic, load);
@@ -167,11 +170,14 @@ class FailingCallsIT {
         disks.fail(node.id(), fault);
         writeElsewhere(node, topic + "-more");
         Await.until("a call that met " + fault, () -> disks.hits(node.id()) > 0);
-        Await.until(
-                "partitions without node " + node.id(),
-                () ->
-                        Cluster.partitions(client, topic).stream()
-                                .noneMatch(partition -> partition.isr().contains(node.id())));
+        // A node whose metadata log hangs keeps reporting the old ISR.
+        try (var other = WeirClient.connect(cluster.node(node.id() % 3 + 1).address())) {
+            Await.until(
+                    "partitions without node " + node.id(),
+                    () ->
+                            Cluster.partitions(other, topic).stream()
+                                    .noneMatch(partition -> partition.isr().contains(node.id())));
+        }
         load.awaitMore(200);
     }
 
