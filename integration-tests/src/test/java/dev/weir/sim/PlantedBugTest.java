@@ -21,8 +21,8 @@ class PlantedBugTest {
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.plants"));
     private static final long SEEDS_MAX = IS_ALL ? 10_000 : 200;
 
-    /// Seeds of classic groups are cheap, and a partly written generation is a rare event.
-    private static final long CLASSIC_SEEDS_MAX = 10_000;
+    /// Seeds of classic groups and of voters are cheap, and some of their bugs need rare events.
+    private static final long CHEAP_SEEDS_MAX = 10_000;
 
     @Test
     @Tag("long")
@@ -59,7 +59,8 @@ class PlantedBugTest {
     private static void search(Scenario scenario, Plant plant, List<String> unseen) {
         try {
             var startNs = System.nanoTime();
-            long seedsMax = scenario == Scenario.CLASSIC ? CLASSIC_SEEDS_MAX : SEEDS_MAX;
+            boolean isCheap = scenario == Scenario.CLASSIC || scenario == Scenario.VOTERS;
+            long seedsMax = isCheap ? CHEAP_SEEDS_MAX : SEEDS_MAX;
             var found = PlantedCode.of(plant).firstViolation(scenario, seedsMax);
             var line =
                     "planted: "
