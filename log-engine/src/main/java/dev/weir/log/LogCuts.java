@@ -59,8 +59,7 @@ final class LogCuts {
             var keeper = all.get(log.segments.floor(offset));
             if (!SegmentReader.hasIntactHeadersAt(log.files.context(), keeper, offset)) {
                 // Otherwise a corrupt offset would misplace the truncation, and a corrupt epoch
-                // would
-                // become part of the new checksum.
+                // would become part of the new checksum.
                 repairHeaders(keeper);
             }
             var cut = SegmentReader.findCut(log.files.context(), keeper, offset);

@@ -345,8 +345,7 @@ final class SegmentScan {
             return true;
         }
         // The timestamp is left out: the chain covers it, and an index that was built while a batch
-        // was
-        // corrupt can have a wrong one.
+        // was corrupt can have a wrong one.
         return stored.offset() == here.offset()
                 && stored.position() == here.position()
                 && stored.chain() == here.chain();
