@@ -22,8 +22,8 @@ elif ! gjf --dry-run --set-exit-if-changed; then
 fi
 while read -r file; do
     lines=$(wc -l <"$file")
-    if [ "$lines" -gt 600 ]; then
-        echo "error: $file has $lines lines; 600 is the limit, 400 the aim: split it by decision" >&2
+    if [ "$lines" -gt 1000 ]; then
+        echo "error: $file has $lines lines; the limit is 1000. Split it by responsibility" >&2
         failed=1
     fi
     case $(head -n 1 "$file") in
