@@ -239,9 +239,9 @@ final class PlantedBugs {
                     new Plant(
                             "files go before the log start is written down",
                             "I BROKEN",
-                            "log-engine/src/main/java/dev/weir/log/LogRemovals.java",
-                            "&& first.endOffset() <= log.recordedStart",
-                            "&& first.endOffset() <= log.startOffset"),
+                            "log-engine/src/main/java/dev/weir/log/LogCleaner.java",
+                            "&& first.endOffset() <= start.checkpointedOffset()",
+                            "&& first.endOffset() <= start.offset()"),
                     new Plant(
                             "offsets and epochs of a damaged part are believed",
                             "M B2 D",

@@ -34,33 +34,40 @@ import java.util.function.IntConsumer;
 /// [LogException.ResourcesExhaustedException] of an append leave the log as it was, readable, and
 /// the next append may succeed. Any other one ends the log: what was appended may be read, nothing
 /// more is taken or proved.
+///
+/// **Structure:** this class is the public interface of four classes that each own part of the
+/// state. [SegmentedLog] owns the segment list, the end offsets, the epochs and the producer state,
+/// and lists the calls that change them. [LogStartState] owns the start offset, [LogLifecycle]
+/// knows whether the log accepts changes, and [LogCleaner] decides on deletion and compaction.
 public final class PartitionLog implements AutoCloseable {
 
-    /// Of a last segment that is read in a moment.
-    static final int SMALL_BYTES = 16 << 10;
-
     private RecoveryReport recovery;
-    private final LogContents log;
-    private final LogAppends appends;
-    private final LogFlushes flushes;
-    private final LogCuts cuts;
-    private final LogRemovals removals;
-    private final LogCompactions compactions;
-    private final LogReads reads;
+    private final LogDirectory directory;
+    private final PartitionId partition;
+    private final Path path;
+    private final LogLifecycle lifecycle;
+    private final LogStartState startState;
+    private final SegmentedLog log;
+    private final LogCleaner cleaner;
+    private final LogReader reader;
     private final LogScrub scrub;
     private final WriteMeter writes = new WriteMeter();
 
     private PartitionLog(
             LogDirectory directory, PartitionId partition, LogOpening opening, LogConfig config) {
         this.recovery = opening.report();
-        this.log = new LogContents(directory, partition, opening, config);
-        this.appends = new LogAppends(log);
-        this.flushes = new LogFlushes(log);
-        this.cuts = new LogCuts(log);
-        this.removals = new LogRemovals(log);
-        this.compactions = new LogCompactions(log);
-        this.reads = new LogReads(log.files.directory(), log.files.context(), () -> log.segments);
-        this.scrub = new LogScrub(log.files, () -> log.segments);
+        var files = opening.files();
+        this.directory = directory;
+        this.partition = partition;
+        this.path = files.directory();
+        this.lifecycle = new LogLifecycle(path);
+        this.startState =
+                new LogStartState(
+                        lifecycle, opening.outcome().logStartOffset(), opening.startProducers());
+        this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
+        this.cleaner = new LogCleaner(log, startState, lifecycle, files);
+        this.reader = new LogReader(path, files.context(), log::segments);
+        this.scrub = new LogScrub(files, log::segments);
     }
 
     /// Opens a partition's log and recovers it. Waits for the disk: everything kept is durable on
@@ -102,16 +109,12 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Which partition this is. *Any thread.*
     public PartitionId partition() {
-        return log.partition;
+        return partition;
     }
 
     /// Takes new settings; they hold from the next append on.
     public void configure(LogConfig newConfig) {
-        log.config = newConfig;
-        log.segments
-                .last()
-                .filter(last -> !last.isSealed())
-                .ifPresent(head -> head.syncSpace(newConfig.spaceSynced()));
+        log.updateConfig(newConfig);
     }
 
     /// Appends one batch as a leader does: its base offset becomes the log end offset.
@@ -128,7 +131,7 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param batches at least one; each as in [#append(ByteBuffer, int, long)]
     public AppendResult append(List<ByteBuffer> batches, int leaderEpoch, long nowMs) {
-        return counted(appends.append(batches, leaderEpoch, nowMs), nowMs);
+        return counted(log.appendAsLeader(batches, leaderEpoch, nowMs), nowMs);
     }
 
     /// Appends batches as a follower does: offsets and epochs are those the leader stamped.
@@ -145,7 +148,7 @@ public final class PartitionLog implements AutoCloseable {
     /// Appends several pieces, each as in [#appendReplicated(ByteBuffer, long)] and following the
     /// one before it, with one gathering write. All or none are appended.
     public AppendResult appendReplicated(List<ByteBuffer> pieces, long nowMs) {
-        return counted(appends.appendReplicated(pieces, nowMs), nowMs);
+        return counted(log.appendAsFollower(pieces, nowMs), nowMs);
     }
 
     private AppendResult counted(AppendResult result, long nowMs) {
@@ -165,7 +168,7 @@ public final class PartitionLog implements AutoCloseable {
     public OptionalLong lastWriteMs() {
         return writes.lastMs().isPresent()
                 ? writes.lastMs()
-                : log.segments.all().stream()
+                : log.segments().all().stream()
                         .mapToLong(Segment::maxTimestampMs)
                         .filter(ms -> ms >= 0)
                         .max();
@@ -177,37 +180,37 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs wall time, milliseconds since the Unix epoch
     public SequenceCheck checkSequence(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
-        return log.producers.check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+        return log.producers().check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
     }
 
     /// First offset that is kept. *Any thread.*
     public long logStartOffset() {
-        return log.startOffset;
+        return startState.offset();
     }
 
     /// Exclusive end of what was appended. *Any thread.*
     public long logEndOffset() {
-        return log.endOffset;
+        return log.endOffset();
     }
 
     /// Exclusive end of what completed flushes prove. *Any thread.*
     public long durableEndOffset() {
-        return log.durableEndOffset;
+        return log.durableEndOffset();
     }
 
     /// Bytes of batches above the last completed flush.
     public long unflushedBytes() {
-        return log.segments.dirty().stream().mapToLong(Segment::unflushedBytes).sum();
+        return log.segments().dirty().stream().mapToLong(Segment::unflushedBytes).sum();
     }
 
     /// Bytes of all batches kept, prepared space not counted. *Any thread.*
     public long sizeBytes() {
-        return log.segments.all().stream().mapToLong(Segment::sizeBytes).sum();
+        return log.segments().all().stream().mapToLong(Segment::sizeBytes).sum();
     }
 
     /// All segments, lowest first. *Any thread.*
     public List<SegmentInfo> segments() {
-        return log.segments.all().stream()
+        return log.segments().all().stream()
                 .map(
                         segment ->
                                 new SegmentInfo(
@@ -222,23 +225,23 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Epoch of the last batch; -1 for a log that never had one. *Any thread.*
     public int latestEpoch() {
-        return log.epochs.latestEpoch().orElse(-1);
+        return log.epochs().latestEpoch().orElse(-1);
     }
 
     /// Which epoch wrote which offsets. *Any thread.*
     public LeaderEpochHistory epochs() {
-        return log.epochs;
+        return log.epochs();
     }
 
     /// What is known of the producers. On the log's turn, read-only.
     public ProducerStates producers() {
-        return log.producers;
+        return log.producers();
     }
 
     /// The producer states at the log start, as [ProducerStates#encodeSnapshot] gives them. On the
     /// log's turn.
     public byte[] producersAtStart() {
-        return log.startProducers.clone();
+        return startState.producerSnapshot().clone();
     }
 
     /// Starts a flush: captures files, end and generation. Does not touch the disk.
@@ -246,7 +249,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @return empty if everything is durable, if a ticket of this generation is not complete, or
     ///   if the log failed or was closed
     public Optional<FlushTicket> beginFlush() {
-        return flushes.begin();
+        return log.beginFlush();
     }
 
     /// Takes the result of a ticket whose `run` has returned. On the log's turn. Only this moves
@@ -254,7 +257,7 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @throws IllegalStateException if it has not run, or was completed before
     public FlushResult complete(FlushTicket ticket) {
-        return flushes.complete(ticket);
+        return log.completeFlush(ticket);
     }
 
     /// Where the log may begin by its retention, and by what was deleted. Removes nothing.
@@ -264,10 +267,10 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs wall time
     /// @return at or above the log start offset
     public long retainedFrom(long deletedEnd, long limitOffset, long nowMs) {
-        long expiredEnd = Math.max(deletedEnd, removals.untimedExpiredEnd(nowMs));
+        long expiredEnd = Math.max(deletedEnd, cleaner.expiredEndWithoutTimestamps(nowMs));
         return Math.max(
-                log.startOffset,
-                log.config.retention().startOffset(segments(), expiredEnd, limitOffset, nowMs));
+                startState.offset(),
+                log.config().retention().startOffset(segments(), expiredEnd, limitOffset, nowMs));
     }
 
     /// Shows nothing below an offset any more. Not durable, and nothing is removed: for that
@@ -275,7 +278,7 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param offset at most the log end; at or below the log start nothing happens
     public void raiseLogStart(long offset) {
-        removals.raiseTo(offset);
+        startState.advanceTo(offset, log.endOffset(), log.producers());
     }
 
     /// Starts to write the log start down, so that a restart keeps it and files may go. Does not
@@ -283,14 +286,14 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @return empty if it is written down, or if the log failed, was closed, or is being cut
     public Optional<StartRecord> beginStartRecord() {
-        return removals.begin();
+        return log.beginStartOffsetCheckpoint();
     }
 
     /// Takes the result of a record whose `run` has returned. On the log's turn.
     ///
     /// @return the log start as it is written down now
     public long complete(StartRecord written) {
-        return removals.complete(written);
+        return startState.completeCheckpoint(written);
     }
 
     /// Removes some of the segments that lie wholly below the written-down log start, oldest first;
@@ -298,7 +301,7 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @return whether there are more
     public boolean removeExpired() {
-        return removals.removeSome();
+        return cleaner.removeExpiredSegments();
     }
 
     /// Seals the active segment if its first append is older than `max.compaction.lag.ms`, so that
@@ -307,7 +310,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs wall time
     /// @return whether it was sealed; it can then be compacted after the next flush
     public boolean sealForCompaction(long nowMs) {
-        return compactions.sealIfOverdue(nowMs);
+        return cleaner.sealIfOverdue(nowMs);
     }
 
     /// Begins to compact the log, if its topic asks for it and half of what a pass would read is
@@ -326,14 +329,14 @@ public final class PartitionLog implements AutoCloseable {
             boolean mayForget,
             BooleanSupplier mayBegin,
             IntConsumer pace) {
-        return compactions.begin(limitOffset, nowMs, mayForget, mayBegin, pace);
+        return cleaner.beginCompaction(limitOffset, nowMs, mayForget, mayBegin, pace);
     }
 
     /// Takes what a pass has made ready. On the log's turn; waits for nothing but renamings.
     ///
     /// @return whether it is to be run again
     public boolean complete(CompactionRun run) {
-        return compactions.complete(run);
+        return cleaner.completeCompactionStep(run);
     }
 
     /// Drops everything at and above an offset, by sealing: no byte is overwritten, files above the
@@ -346,7 +349,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @throws LogException.DiskFullException as [LogException.ResourcesExhaustedException]: the
     ///   cut is not finished, and nothing but another attempt at it is taken
     public long truncateTo(long offset) {
-        return cuts.truncateTo(offset);
+        return log.truncateTo(offset);
     }
 
     /// Empties the log and begins it anew, as a follower does whose leader has nothing of what it
@@ -357,13 +360,13 @@ public final class PartitionLog implements AutoCloseable {
     /// @param history epochs up to there, from the leader
     /// @param states producer states at that offset, from the leader
     public void resetTo(long startOffset, LeaderEpochHistory history, ProducerStates states) {
-        cuts.resetTo(startOffset, history, states);
+        log.resetTo(startOffset, history, states);
     }
 
     /// Whether a truncation or a reset found no room, or no file to open, and has to be called
     /// again. What the log says of its ends means nothing meanwhile. On the log's turn.
     public boolean isCutUnfinished() {
-        return log.unfinished != LogContents.Cut.NONE;
+        return lifecycle.pendingOperation() != LogLifecycle.PendingOperation.NONE;
     }
 
     /// Reads whole batches, the first one even where it is larger than asked for. *Any thread.*
@@ -375,19 +378,17 @@ public final class PartitionLog implements AutoCloseable {
     /// @param mayBlock whether the calling thread may wait for the disk; without, bytes that are
     ///   not mapped are answered with [ReadResult.Cold]
     public ReadResult read(long offset, int maxBytes, long endOffsetLimit, boolean mayBlock) {
-        if (log.closed) {
-            throw new LogException.LogClosedException(log.files.directory());
-        }
+        lifecycle.requireOpen();
         // The end first: the list that is read after it has what lies below.
-        var end = log.endOffset;
-        var start = log.startOffset;
+        var end = log.endOffset();
+        var start = startState.offset();
         if (offset < start || offset > end) {
             return new ReadResult.OutOfRange(start, end);
         }
         var limit = Math.min(end, endOffsetLimit);
         return offset >= limit
-                ? LogReads.nothing(offset)
-                : reads.read(new SegmentReader.Request(offset, maxBytes, limit), mayBlock);
+                ? LogReader.emptyResult(offset)
+                : reader.read(new SegmentReader.Request(offset, maxBytes, limit), mayBlock);
     }
 
     /// The first batch whose largest timestamp is at or above a time. May wait for the disk. *Any
@@ -398,8 +399,8 @@ public final class PartitionLog implements AutoCloseable {
     /// @param endOffsetLimit exclusive; batches above it are not looked at
     public Optional<TimestampedOffset> offsetForTimestamp(
             long timestampMs, long fromOffset, long endOffsetLimit) {
-        return reads.offsetForTimestamp(
-                timestampMs, fromOffset, Math.min(log.endOffset, endOffsetLimit));
+        return reader.offsetForTimestamp(
+                timestampMs, fromOffset, Math.min(log.endOffset(), endOffsetLimit));
     }
 
     /// Compares the log with what was written, and mends it.
@@ -409,7 +410,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /// What is durable now counts as old from here on: who reads it gets it checked. *Any thread.*
     void settle() {
-        log.segments.last().ifPresent(Segment::settle);
+        log.segments().last().ifPresent(Segment::settle);
     }
 
     /// Checks that the segments' files are still on disk under their names, at the cost of one
@@ -417,9 +418,9 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @return a file that another program has deleted, replaced or shortened
     public Optional<Path> findLostFile() {
-        return log.failure instanceof LogException.MissingFileException missing
+        return lifecycle.failure().orElse(null) instanceof LogException.MissingFileException missing
                 ? Optional.of(missing.path())
-                : log.segments.all().stream()
+                : log.segments().all().stream()
                         .filter(Segment::isFileLost)
                         .map(Segment::path)
                         .findFirst();
@@ -431,17 +432,17 @@ public final class PartitionLog implements AutoCloseable {
     ///   those are still open. It must be run once, before the log is opened again; it waits for
     ///   the disk. If it throws, recovery refuses the log unless the log is complete after all
     public Runnable closeForRestore() {
-        var all = log.segments.all().stream();
+        var all = log.segments().all().stream();
         var lost =
                 all.filter(it -> it.sizeBytes() > 0 && it.isFileLost() && it.tryRetain()).toList();
-        var _ = log.fail(new LogException.MissingFileException(log.files.directory()));
+        var _ = lifecycle.fail(new LogException.MissingFileException(path));
         close();
         return () -> log.restore(lost);
     }
 
     /// Why the log takes no more appends, if it does not. *Any thread.*
     public Optional<LogException> failure() {
-        return Optional.ofNullable(log.failure);
+        return lifecycle.failure();
     }
 
     /// Flushes, seals the head, writes the producer snapshot, closes. Waits for the disk. After a
@@ -451,57 +452,22 @@ public final class PartitionLog implements AutoCloseable {
     /// @throws IllegalStateException if a cut is not finished; the log is closed all the same
     @Override
     public void close() {
-        if (log.closed) {
+        if (lifecycle.isClosed()) {
             return;
         }
         try {
-            if (log.failure == null) {
-                log.requireWritable();
-                flushLast();
+            if (lifecycle.failure().isEmpty()) {
+                lifecycle.requireWritable();
+                log.flushForClose();
             }
         } finally {
             abandon();
-            log.directory.closed(this);
+            directory.closed(this);
         }
-    }
-
-    private void flushLast() {
-        if (log.endOffset == log.startOffset || isSmallAndDurable()) {
-            return;
-        }
-        log.segments.last().ifPresent(last -> last.seal(log.endOffset));
-        log.addSnapshot();
-        log.inFlight = null;
-        var ticket = beginFlush().orElse(null);
-        if (ticket == null) {
-            return;
-        }
-        ticket.run();
-        switch (complete(ticket)) {
-            case FlushResult.Durable _ -> {
-                // Everything is where it is to be.
-            }
-            case FlushResult.Refused(var cause) -> throw cause;
-            case FlushResult.Failed(var cause) -> throw cause;
-            case FlushResult.Superseded _ -> throw new IllegalStateException("cut while it closed");
-        }
-    }
-
-    /// Then it costs less to read its last segment at the next opening than to write down now what
-    /// would save that.
-    private boolean isSmallAndDurable() {
-        return log.durableEndOffset == log.endOffset
-                && log.snapshots.isEmpty()
-                && log.segments
-                        .last()
-                        .filter(last -> last.sizeBytes() <= SMALL_BYTES && last.isDurable())
-                        .isPresent();
     }
 
     /// Closes without flushing: after a failure, or before the files are deleted.
     void abandon() {
-        log.closed = true;
-        log.heads.close();
-        log.segments.all().forEach(segment -> segment.leave(Optional.empty()));
+        log.closeWithoutFlush();
     }
 }

@@ -197,7 +197,7 @@ class PartitionLogModelTest {
             history.add("reopen " + log.recovery());
             // Where little is in the last segment, it is read rather than written about.
             assertThat(log.recovery().scannedBytes())
-                    .isLessThanOrEqualTo(2 * PartitionLog.SMALL_BYTES);
+                    .isLessThanOrEqualTo(2 * SegmentedLog.SMALL_SEGMENT_BYTES);
         }
 
         private void readSome() {

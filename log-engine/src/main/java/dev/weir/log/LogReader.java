@@ -10,21 +10,23 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Reads across segments. *Any thread.*
-final class LogReads {
+/// Reads batches and looks up timestamps across the segments of a partition log. It changes none of
+/// the log's offsets or segments, and retries if the writer removes a segment during a read.
+/// Thread-safe.
+final class LogReader {
 
     private final Path directory;
     private final SegmentContext context;
     private final Supplier<SegmentList> segments;
 
-    /// @param segments the published list
-    LogReads(Path directory, SegmentContext context, Supplier<SegmentList> segments) {
+    /// @param segments supplies the current segment list
+    LogReader(Path directory, SegmentContext context, Supplier<SegmentList> segments) {
         this.directory = directory;
         this.context = context;
         this.segments = segments;
     }
 
-    /// Reads between an offset and a limit, both known to be in range.
+    /// Reads from an offset up to a limit. The caller has checked that both are within the log.
     ReadResult read(Request request, boolean mayBlock) {
         while (true) {
             var list = segments.get();
@@ -38,7 +40,7 @@ final class LogReads {
         }
     }
 
-    /// @return empty if a segment went away meanwhile: the list is old then
+    /// @return empty if a segment was removed concurrently, which means that the list is stale
     private Optional<ReadResult> read(SegmentList list, Request request, boolean mayBlock) {
         for (var i = list.floor(request.offset()); i < list.all().size(); i++) {
             var segment = list.all().get(i);
@@ -70,10 +72,10 @@ final class LogReads {
                 segment.release();
             }
         }
-        return Optional.of(nothing(request.offset()));
+        return Optional.of(emptyResult(request.offset()));
     }
 
-    static ReadResult nothing(long offset) {
+    static ReadResult emptyResult(long offset) {
         return new ReadResult.Batches(SegmentReader.nothing(offset));
     }
 
@@ -81,14 +83,14 @@ final class LogReads {
             long timestampMs, long fromOffset, long endOffsetLimit) {
         while (true) {
             var list = segments.get();
-            var isWhole = true;
+            var isListCurrent = true;
             for (var segment : list.all()) {
                 if (segment.maxTimestampMs() < timestampMs || segment.endOffset() <= fromOffset) {
                     continue;
                 }
                 if (!segment.tryRetain()) {
-                    // It was removed, or another has its place: what follows is not the first.
-                    isWhole = false;
+                    // It was removed or replaced, so a later match might not be the first one.
+                    isListCurrent = false;
                     break;
                 }
                 try {
@@ -105,7 +107,7 @@ final class LogReads {
                     segment.release();
                 }
             }
-            if (isWhole || list.equals(segments.get())) {
+            if (isListCurrent || list.equals(segments.get())) {
                 return Optional.empty();
             }
         }

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.recovery.StateFiles;
+
+import java.util.Optional;
+
+/// Holds a partition log's start offset, the start offset that is checkpointed on disk, and the
+/// producer state at the start offset.
+///
+/// The start offset advances in memory first ([#advanceTo]) and is then checkpointed
+/// ([#beginCheckpoint], [#completeCheckpoint]). Segments are deleted only below the checkpointed
+/// offset. After a crash the log therefore begins either at its old start, or at the new start with
+/// files below it that are never read and that the next recovery deletes. The only other change is
+/// a reset, for which [SegmentedLog] writes the checkpoint itself.
+///
+/// **Threading:** the log's writer, except for [#offset]. A [StartRecord] runs on another thread.
+final class LogStartState {
+
+    private final LogLifecycle lifecycle;
+    private volatile long offset;
+    private long checkpointedOffset;
+
+    /// The encoded producer state at the start offset. It is that of an empty log unless a reset
+    /// supplied it or the start offset has advanced.
+    private byte[] producerSnapshot;
+
+    /// @param offset the start offset that recovery found
+    /// @param producers the producer state at that offset
+    LogStartState(LogLifecycle lifecycle, long offset, ProducerStates producers) {
+        this.lifecycle = lifecycle;
+        this.offset = offset;
+        this.checkpointedOffset = offset;
+        this.producerSnapshot = producers.encodeSnapshot();
+    }
+
+    /// Returns the first offset that readers may see. Thread-safe.
+    long offset() {
+        return offset;
+    }
+
+    /// Returns the start offset that is durable on disk, which is at most [#offset]. Files below it
+    /// may be deleted.
+    long checkpointedOffset() {
+        return checkpointedOffset;
+    }
+
+    /// Returns the encoded producer state at the start offset. The caller must not modify it.
+    byte[] producerSnapshot() {
+        return producerSnapshot;
+    }
+
+    /// Advances the start offset in memory. Does nothing if it is already at or above `newOffset`.
+    ///
+    /// @param endOffset the log end offset, which `newOffset` must not exceed
+    /// @param producers the producer state at the log end
+    void advanceTo(long newOffset, long endOffset, ProducerStates producers) {
+        if (newOffset > endOffset) {
+            throw new IllegalArgumentException(newOffset + " is above " + endOffset);
+        }
+        if (newOffset > offset) {
+            offset = newOffset;
+            producerSnapshot = producers.below(newOffset).encodeSnapshot();
+        }
+    }
+
+    /// Returns a task that checkpoints the start offset, or empty if the checkpoint is current or
+    /// the log is not writable. Performs no I/O.
+    ///
+    /// @param generation the log's generation; the task writes nothing once that has ended
+    Optional<StartRecord> beginCheckpoint(StateFiles stateFiles, long generation) {
+        return lifecycle.isWritable() && offset > checkpointedOffset
+                ? Optional.of(
+                        new StartRecord(
+                                stateFiles,
+                                generation,
+                                new StateFiles.Snapshot(offset, producerSnapshot)))
+                : Optional.empty();
+    }
+
+    /// Applies the result of a checkpoint task that has run.
+    ///
+    /// @return the checkpointed start offset
+    long completeCheckpoint(StartRecord checkpoint) {
+        var failure = checkpoint.failure();
+        if (failure != null && !lifecycle.isClosed() && !LogLifecycle.isRetriable(failure)) {
+            throw lifecycle.fail(failure);
+        }
+        // A reset checkpoints its own start offset and supersedes checkpoints begun before it.
+        if (checkpoint.isWritten() && checkpoint.offset() <= offset) {
+            checkpointedOffset = Math.max(checkpointedOffset, checkpoint.offset());
+        }
+        return checkpointedOffset;
+    }
+
+    /// Replaces the producer state at the start of the log, before a reset writes it to disk.
+    void beginReset(byte[] newProducerSnapshot) {
+        producerSnapshot = newProducerSnapshot;
+    }
+
+    /// Publishes the start offset that a reset has made durable.
+    void completeReset(long newOffset) {
+        offset = newOffset;
+        checkpointedOffset = newOffset;
+    }
+}

@@ -1,0 +1,609 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import dev.weir.log.LogLifecycle.PendingOperation;
+import dev.weir.log.compaction.CompactionFile;
+import dev.weir.log.compaction.CompactionRun;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.recovery.MendedSegment;
+import dev.weir.log.recovery.StateFiles;
+import dev.weir.log.salvage.SegmentRestore;
+import dev.weir.log.segment.PartitionFiles;
+import dev.weir.log.segment.ScanWindow;
+import dev.weir.log.segment.Segment;
+import dev.weir.log.segment.SegmentList;
+import dev.weir.log.segment.SegmentReader;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatches;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Appends to, flushes and truncates the segments of one partition. It owns the segment list, the
+/// end offsets, and the leader epochs and producer state at the log end.
+///
+/// These are all the calls that change the segment list, an offset, or the producer snapshots that
+/// wait for a flush:
+///
+/// | Call | Segment list | End offset | Durable end offset | Pending snapshots |
+/// |---|---|---|---|---|
+/// | [#appendAsLeader], [#appendAsFollower] | may roll | raises | | adds one at a roll |
+/// | [#sealActiveSegment] | | | | adds one |
+/// | [#completeFlush] | | | raises | removes those written |
+/// | [#flushForClose] | | | raises | adds one, removes those written |
+/// | [#truncateTo] | removes from the end | lowers | lowers | removes those above the end |
+/// | [#resetTo] | empties | sets | sets | removes those above 0 |
+/// | [#removeFirstSegment] | removes the first | | | |
+/// | [#replaceCompactedSegments] | replaces a range | | | |
+///
+/// The start offset belongs to [LogStartState]. Of the calls above, only [#resetTo] changes it.
+///
+/// **Threading:** the log's writer calls all methods, except for the accessors that are marked
+/// thread-safe. Those read volatile fields, which only the writer assigns. The writer publishes a
+/// segment list before the end offset that needs it, so a reader must read the end offset first.
+final class SegmentedLog {
+
+    /// An active segment up to this size is quick to scan during recovery.
+    static final int SMALL_SEGMENT_BYTES = 16 << 10;
+
+    private final LogDirectory directory;
+    private final PartitionId partition;
+    private final PartitionFiles files;
+    private final LogLifecycle lifecycle;
+    private final LogStartState start;
+    private final StateFiles stateFiles;
+    private final LogHeads segmentFactory;
+    private final CompactionFile compactionFile;
+
+    /// Whether the directory's volume was open before anything was written for this log.
+    private final boolean isCoveredByVolume;
+
+    private volatile SegmentList segments;
+    private volatile long endOffset;
+    private volatile long durableEndOffset;
+    private volatile LeaderEpochHistory epochs;
+
+    private LogConfig config;
+    private ProducerStates producers;
+
+    /// The wall-clock time of the last attempt to append, or else of opening the log.
+    private long lastAppendMs;
+
+    /// The number of truncations and resets so far. Work begun in an earlier generation is ignored.
+    private long generation;
+
+    private @Nullable LogFlush flushInFlight;
+
+    /// The producer snapshots that no completed flush has written yet. The list is immutable.
+    private List<StateFiles.Snapshot> pendingSnapshots = List.of();
+
+    SegmentedLog(
+            LogDirectory directory,
+            PartitionId partition,
+            LogOpening opening,
+            LogConfig config,
+            LogLifecycle lifecycle,
+            LogStartState start) {
+        var outcome = opening.outcome();
+        this.directory = directory;
+        this.isCoveredByVolume = directory.hasVolume();
+        this.partition = partition;
+        this.files = opening.files();
+        this.lifecycle = lifecycle;
+        this.start = start;
+        this.config = config;
+        this.segments = new SegmentList(outcome.segments());
+        this.endOffset = outcome.logEndOffset();
+        this.durableEndOffset = outcome.logEndOffset();
+        this.epochs = outcome.epochs();
+        this.producers = opening.producers();
+        this.lastAppendMs = opening.nowMs();
+        this.stateFiles = new StateFiles(files, epochs, start::offset);
+        this.segmentFactory = new LogHeads(files, directory.config());
+        this.compactionFile = new CompactionFile(files, endOffset);
+    }
+
+    /// Returns the current segments as an immutable list. Thread-safe.
+    SegmentList segments() {
+        return segments;
+    }
+
+    /// Returns the exclusive end of the appended records. Thread-safe.
+    long endOffset() {
+        return endOffset;
+    }
+
+    /// Returns the exclusive end of the records that are known to be durable. Thread-safe.
+    long durableEndOffset() {
+        return durableEndOffset;
+    }
+
+    /// Returns the immutable leader epoch history. Thread-safe.
+    LeaderEpochHistory epochs() {
+        return epochs;
+    }
+
+    /// Returns the producer state at the log end. The caller must not modify it.
+    ProducerStates producers() {
+        return producers;
+    }
+
+    LogConfig config() {
+        return config;
+    }
+
+    long lastAppendMs() {
+        return lastAppendMs;
+    }
+
+    CompactionFile compactionFile() {
+        return compactionFile;
+    }
+
+    void updateConfig(LogConfig newConfig) {
+        config = newConfig;
+        segments.last()
+                .filter(last -> !last.isSealed())
+                .ifPresent(active -> active.syncSpace(newConfig.spaceSynced()));
+    }
+
+    // Appending
+
+    /// Assigns offsets and the leader epoch to the batches, one in each buffer, and appends them.
+    AppendResult appendAsLeader(List<ByteBuffer> batches, int leaderEpoch, long nowMs) {
+        lifecycle.requireWritable();
+        if (batches.isEmpty() || leaderEpoch < epochs.latestEpoch().orElse(0)) {
+            throw new IllegalArgumentException(
+                    "%d batches of epoch %d after %d"
+                            .formatted(
+                                    batches.size(), leaderEpoch, epochs.latestEpoch().orElse(-1)));
+        }
+        var nextOffset = endOffset;
+        var bytes = 0;
+        for (var buffer : batches) {
+            var batch = RecordBatch.at(buffer, buffer.position());
+            requireSize(batch, buffer.remaining());
+            RecordBatch.stamp(buffer, buffer.position(), nextOffset, leaderEpoch);
+            nextOffset = Math.addExact(nextOffset, batch.lastOffsetDelta() + 1L);
+            bytes = Math.addExact(bytes, batch.sizeBytes());
+        }
+        return write(batches.toArray(ByteBuffer[]::new), bytes, nextOffset, nowMs);
+    }
+
+    /// Appends batches with the offsets and epochs that the leader assigned.
+    AppendResult appendAsFollower(List<ByteBuffer> buffers, long nowMs) {
+        lifecycle.requireWritable();
+        var nextOffset = endOffset;
+        var epoch = epochs.latestEpoch().orElse(0);
+        var bytes = 0;
+        for (var buffer : buffers) {
+            for (var batch : RecordBatches.in(buffer)) {
+                if (batch.baseOffset() < nextOffset || batch.leaderEpoch() < epoch) {
+                    throw new IllegalArgumentException(
+                            batch + " does not follow offset " + nextOffset + " of epoch " + epoch);
+                }
+                requireSize(batch, batch.sizeBytes());
+                nextOffset = batch.nextOffset();
+                epoch = batch.leaderEpoch();
+            }
+            bytes = Math.addExact(bytes, buffer.remaining());
+        }
+        if (nextOffset == endOffset) {
+            throw new IllegalArgumentException("no batches");
+        }
+        return write(buffers.toArray(ByteBuffer[]::new), bytes, nextOffset, nowMs);
+    }
+
+    private static void requireSize(RecordBatch batch, int bytes) {
+        if (batch.sizeBytes() != bytes || bytes > ScanWindow.BATCH_BYTES_MAX) {
+            throw new IllegalArgumentException(batch + " in " + bytes + " bytes");
+        }
+    }
+
+    private AppendResult write(ByteBuffer[] buffers, int bytes, long newEndOffset, long nowMs) {
+        lastAppendMs = nowMs;
+        var rolled = maybeRoll(bytes, nowMs);
+        var active = segments.last().orElseThrow();
+        try {
+            active.append(buffers, bytes, newEndOffset);
+        } catch (LogException e) {
+            if (!LogLifecycle.isRetriable(e)) {
+                throw lifecycle.fail(e);
+            }
+            // Part of the write may have reached the file. Sealing prevents overwriting it.
+            active.seal(endOffset);
+            throw e;
+        }
+        var baseOffset = -1L;
+        var newEpochs = epochs;
+        for (var buffer : buffers) {
+            for (var batch : RecordBatches.in(buffer)) {
+                baseOffset = baseOffset < 0 ? batch.baseOffset() : baseOffset;
+                newEpochs = newEpochs.assign(batch.leaderEpoch(), batch.baseOffset());
+                LogOpening.remember(producers, batch, nowMs);
+            }
+        }
+        epochs = newEpochs;
+        endOffset = newEndOffset;
+        segmentFactory.prepareNext(active, config);
+        return new AppendResult(baseOffset, newEndOffset, bytes, rolled);
+    }
+
+    /// Starts a new segment unless the active one can take `bytes` more, and returns whether it
+    /// did.
+    private boolean maybeRoll(int bytes, long nowMs) {
+        var last = segments.last().orElse(null);
+        if (last != null && LogHeads.hasRoom(last, bytes, config, nowMs)) {
+            return false;
+        }
+        try {
+            if (last != null) {
+                last.seal(endOffset);
+                if (last.sizeBytes() == 0) {
+                    // A write to a full disk left it empty. The new segment reuses its base offset.
+                    removeLastSegment();
+                } else {
+                    addPendingSnapshot();
+                }
+            }
+            segments = segments.with(segmentFactory.create(endOffset, config, nowMs));
+            return true;
+        } catch (LogException e) {
+            throw lifecycle.failUnlessRetriable(e);
+        }
+    }
+
+    /// Seals the last segment, if there is one, and queues a producer snapshot at the log end. The
+    /// next append starts a new segment.
+    void sealActiveSegment() {
+        segments.last().ifPresent(last -> last.seal(endOffset));
+        addPendingSnapshot();
+    }
+
+    /// Captures the producer state at the log end for the next flush to write.
+    private void addPendingSnapshot() {
+        var updated = new ArrayList<>(pendingSnapshots);
+        updated.removeIf(snapshot -> snapshot.offset() == endOffset);
+        updated.add(new StateFiles.Snapshot(endOffset, producers.encodeSnapshot()));
+        pendingSnapshots = List.copyOf(updated);
+    }
+
+    // Flushing
+
+    /// Captures what a flush has to write. Performs no I/O.
+    ///
+    /// @return empty if everything is durable, a flush is in flight, or the log is not writable
+    Optional<FlushTicket> beginFlush() {
+        if (!lifecycle.isWritable() || flushInFlight != null) {
+            return Optional.empty();
+        }
+        var dirty = segments.dirty();
+        if (dirty.isEmpty() && durableEndOffset == endOffset) {
+            return Optional.empty();
+        }
+        var parts = dirty.stream().map(Segment::beginFlush).toList();
+        var scope =
+                new LogFlush.Scope(
+                        generation,
+                        endOffset,
+                        parts,
+                        segmentFactory.isDirectoryNew(),
+                        epochs,
+                        pendingSnapshots);
+        var flush = new LogFlush(scope, files, stateFiles, isCoveredByVolume);
+        flushInFlight = flush;
+        return Optional.of(flush);
+    }
+
+    /// Applies the result of a flush that has run.
+    FlushResult completeFlush(FlushTicket ticket) {
+        if (!(ticket instanceof LogFlush flush)) {
+            throw new IllegalArgumentException("a ticket from elsewhere");
+        }
+        var error = flush.finish();
+        if (flush == flushInFlight) {
+            flushInFlight = null;
+        }
+        if (lifecycle.isClosed()) {
+            return new FlushResult.Superseded();
+        }
+        var directoryFailure = directory.failure();
+        if (directoryFailure.isPresent()) {
+            return new FlushResult.Failed(lifecycle.fail(directoryFailure.get()));
+        }
+        if (flush.scope().generation() != generation) {
+            // Even an error is ignored, because it concerns files that the log no longer has.
+            return new FlushResult.Superseded();
+        }
+        if (error != null) {
+            return LogLifecycle.isRetriable(error)
+                    ? new FlushResult.Refused(error)
+                    : new FlushResult.Failed(lifecycle.fail(error));
+        }
+        flush.scope().parts().forEach(part -> part.segment().flushed(part));
+        segmentFactory.flushed(flush.scope().directoryNew());
+        var written = flush.scope().snapshots();
+        pendingSnapshots =
+                pendingSnapshots.stream().filter(snapshot -> !written.contains(snapshot)).toList();
+        durableEndOffset = Math.max(durableEndOffset, flush.endOffset());
+        return new FlushResult.Durable(durableEndOffset);
+    }
+
+    /// Begins a checkpoint of the start offset that a later truncation or reset supersedes.
+    Optional<StartRecord> beginStartOffsetCheckpoint() {
+        return start.beginCheckpoint(stateFiles, generation);
+    }
+
+    // Truncating
+
+    /// Removes the batches at and above `offset` and returns the new end offset. Blocks on disk
+    /// I/O.
+    ///
+    /// After a retriable error, such as a full disk, the log is not writable and its end offset is
+    /// where the truncation puts it. The call may then be repeated, because every step tolerates
+    /// that an earlier attempt has done it.
+    long truncateTo(long offset) {
+        lifecycle.requireUsable();
+        if (offset < start.offset()) {
+            throw new IllegalArgumentException(offset + " is below " + start.offset());
+        }
+        var pending = lifecycle.pendingOperation();
+        if (pending == PendingOperation.RESET) {
+            throw new IllegalStateException("a truncation in a reset");
+        }
+        if (offset >= endOffset && pending == PendingOperation.NONE) {
+            return endOffset;
+        }
+        try {
+            try {
+                truncate(Math.min(offset, endOffset), pending == PendingOperation.TRUNCATION);
+            } catch (LogException.CorruptLogException corruption) {
+                if (!tryRepair(corruption)) {
+                    throw corruption;
+                }
+                truncate(Math.min(offset, endOffset), true);
+            }
+            lifecycle.finishOperation();
+            return endOffset;
+        } catch (LogException e) {
+            throw lifecycle.failUnlessRetriable(e);
+        }
+    }
+
+    private void truncate(long offset, boolean isRetry) {
+        lifecycle.beginOperation(PendingOperation.TRUNCATION);
+        var all = segments.all();
+        if (!all.isEmpty()) {
+            var target = all.get(segments.floor(offset));
+            if (!SegmentReader.hasIntactHeadersAt(files.context(), target, offset)) {
+                // Otherwise a corrupt offset would misplace the truncation, and a corrupt epoch
+                // would become part of the new checksum.
+                repairHeaders(target);
+            }
+            var point = SegmentReader.findCut(files.context(), target, offset);
+            beginGeneration(point.offset());
+            while (segments.last().filter(s -> s.baseOffset() >= point.offset()).isPresent()) {
+                removeLastSegment();
+            }
+            if (segments.last().filter(last -> last == target).isPresent()
+                    && point.offset() < target.endOffset()) {
+                target.cut(point);
+            }
+        }
+        var newEndOffset = endOffset;
+        epochs = epochs.truncateFromEnd(newEndOffset);
+        if (isRetry
+                || producers.truncateTo(newEndOffset) == ProducerStates.Truncation.REBUILD_NEEDED) {
+            producers =
+                    LogOpening.rebuild(
+                            files,
+                            segments.all(),
+                            ProducerStates.decodeSnapshot(
+                                            start.producerSnapshot(), producers.producersMax())
+                                    .orElseThrow(),
+                            newEndOffset,
+                            lastAppendMs);
+        }
+        files.deleteProducersAbove(newEndOffset);
+        stateFiles.write(generation, epochs, List.of());
+        files.syncEntries(segmentFactory.isDirectoryNew());
+    }
+
+    /// Repairs the batch headers of the corrupt segment, and returns whether that succeeded. A
+    /// truncation reads the batches below its offset, and a batch with a corrupt length hides those
+    /// after it until its original length is restored.
+    private boolean tryRepair(LogException.CorruptLogException corruption) {
+        return segments.all().stream()
+                .filter(segment -> segment.path().equals(corruption.path()))
+                .anyMatch(this::repairHeaders);
+    }
+
+    private boolean repairHeaders(Segment segment) {
+        return MendedSegment.mend(
+                files, segment, epochs, durableEndOffset, config.indexIntervalBytes());
+    }
+
+    /// Removes all segments and restarts the log at `startOffset` with the given state. Blocks on
+    /// disk I/O. Like [#truncateTo], it may be repeated after a retriable error.
+    void resetTo(long startOffset, LeaderEpochHistory newEpochs, ProducerStates newProducers) {
+        lifecycle.requireUsable();
+        if (newProducers.mapEndOffset() != startOffset
+                || !newEpochs.truncateFromEnd(startOffset + 1).equals(newEpochs)) {
+            throw new IllegalArgumentException("state of another offset than " + startOffset);
+        }
+        try {
+            reset(startOffset, newEpochs, newProducers);
+            lifecycle.finishOperation();
+        } catch (LogException e) {
+            throw lifecycle.failUnlessRetriable(e);
+        }
+    }
+
+    private void reset(
+            long startOffset, LeaderEpochHistory newEpochs, ProducerStates newProducers) {
+        lifecycle.beginOperation(PendingOperation.RESET);
+        beginGeneration(0);
+        while (!segments.all().isEmpty()) {
+            removeLastSegment();
+        }
+        segmentFactory.ensureDirectory();
+        files.deleteProducersAbove(-1);
+        epochs = newEpochs;
+        producers = newProducers;
+        var encoded = newProducers.encodeSnapshot();
+        start.beginReset(encoded);
+        stateFiles.write(
+                generation, newEpochs, List.of(new StateFiles.Snapshot(startOffset, encoded)));
+        files.writeLogStart(startOffset);
+        files.syncEntries(true);
+        start.completeReset(startOffset);
+        endOffset = startOffset;
+        durableEndOffset = startOffset;
+    }
+
+    /// Lowers the end offsets and starts a new generation. A flush that was begun earlier no longer
+    /// counts as having made anything durable.
+    private void beginGeneration(long newEndOffset) {
+        generation++;
+        flushInFlight = null;
+        pendingSnapshots =
+                pendingSnapshots.stream()
+                        .filter(snapshot -> snapshot.offset() <= newEndOffset)
+                        .toList();
+        stateFiles.begin(generation);
+        compactionFile.beginGeneration(newEndOffset);
+        endOffset = Math.min(endOffset, newEndOffset);
+        durableEndOffset = Math.min(durableEndOffset, newEndOffset);
+        directory.lowerRecoveryPoint(partition, newEndOffset);
+    }
+
+    // Removing and replacing segments
+
+    private void removeLastSegment() {
+        var last = segments.last().orElseThrow();
+        last.alone(
+                () -> {
+                    var renamed = files.renameAway(last.baseOffset());
+                    segments = segments.withoutLast();
+                    last.leave(Optional.of(renamed));
+                });
+    }
+
+    /// Removes the first segment, which must lie below the checkpointed start offset.
+    void removeFirstSegment() {
+        var first = segments.all().getFirst();
+        try {
+            first.alone(
+                    () -> {
+                        var renamed = files.renameExpired(first.baseOffset());
+                        segments = segments.withoutFirst();
+                        first.leave(Optional.of(renamed));
+                    });
+        } catch (LogException e) {
+            throw lifecycle.failUnlessRetriable(e);
+        }
+    }
+
+    /// Replaces consecutive segments with the one that compaction wrote for them. Any disk error
+    /// makes the log fail.
+    void replaceCompactedSegments(CompactionRun.Ready ready) {
+        var replaced = ready.replaced();
+        try {
+            // All of them must still be in the log. This is checked before any file is renamed.
+            segments.requireAll(replaced);
+            compactionFile.begun();
+            // From here on, their file names belong to other segments.
+            replaced.forEach(segment -> segment.alone(segment.sidecar()::leave));
+            var compacted = ready.fresh().install(files);
+            segments = segments.replaced(replaced, compacted);
+            replaced.getFirst().leave(Optional.empty());
+            for (var segment : replaced.subList(1, replaced.size())) {
+                var renamed = files.renameExpired(segment.baseOffset());
+                segment.leave(Optional.of(renamed));
+            }
+            compactionFile.applied();
+        } catch (LogException e) {
+            throw lifecycle.fail(e);
+        }
+    }
+
+    // Closing
+
+    /// Seals the active segment and flushes it with a producer snapshot, on the calling thread.
+    ///
+    /// @throws LogException if the flush fails
+    void flushForClose() {
+        if (endOffset == start.offset() || isSmallAndDurable()) {
+            return;
+        }
+        sealActiveSegment();
+        flushInFlight = null;
+        var ticket = beginFlush().orElse(null);
+        if (ticket == null) {
+            return;
+        }
+        ticket.run();
+        switch (completeFlush(ticket)) {
+            case FlushResult.Durable _ -> {
+                // Nothing is left to do.
+            }
+            case FlushResult.Refused(var cause) -> throw cause;
+            case FlushResult.Failed(var cause) -> throw cause;
+            case FlushResult.Superseded _ -> throw new IllegalStateException("cut while it closed");
+        }
+    }
+
+    /// Returns whether the last segment is durable and so small that scanning it during the next
+    /// recovery costs less than writing the files that would avoid the scan.
+    private boolean isSmallAndDurable() {
+        return durableEndOffset == endOffset
+                && pendingSnapshots.isEmpty()
+                && segments.last()
+                        .filter(last -> last.sizeBytes() <= SMALL_SEGMENT_BYTES && last.isDurable())
+                        .isPresent();
+    }
+
+    /// Marks the log as closed and releases its files without flushing them.
+    void closeWithoutFlush() {
+        lifecycle.markClosed();
+        segmentFactory.close();
+        segments.all().forEach(segment -> segment.leave(Optional.empty()));
+    }
+
+    /// Rewrites the state files and the given retained segments of a closed log, and releases the
+    /// segments. A segment that cannot be restored does not stop the others.
+    ///
+    /// @throws LogException the first failure
+    void restore(List<Segment> lost) {
+        var failures = new ArrayList<LogException>();
+        try {
+            directory.raiseRecoveryPoint(partition, durableEndOffset);
+            files.create();
+            files.writeEpochs(epochs);
+            files.writeProducers(start.offset(), start.producerSnapshot());
+            files.writeLogStart(start.offset());
+            files.syncEntries(true);
+            for (var segment : lost) {
+                try {
+                    SegmentRestore.restore(files, segment, config.indexIntervalBytes());
+                } catch (LogException e) {
+                    failures.add(e);
+                }
+            }
+        } catch (LogException e) {
+            failures.add(e);
+        } finally {
+            lost.forEach(Segment::release);
+        }
+        if (!failures.isEmpty()) {
+            // Records may have been acknowledged before their flush.
+            directory.raiseRecoveryPoint(partition, endOffset);
+            throw failures.getFirst();
+        }
+    }
+}
