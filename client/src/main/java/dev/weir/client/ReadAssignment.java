@@ -48,38 +48,45 @@ final class ReadAssignment {
             RetryBackoff.forLeaders(ThreadLocalRandom.current().nextLong());
 
     /// Of the topic that is read, not of one made anew under its name; empty: not known yet.
-    ByteString topicId = ByteString.EMPTY;
+    private ByteString topicId;
 
     /// When the topic had that id, as a metadata offset.
-    long topicSeenAt;
+    private long topicSeenAt;
 
     /// Where it is subscribed; `null`: nowhere, until [#subscribeAtNs].
-    @Nullable FetchCall call;
+    private @Nullable FetchCall call;
 
-    int subscriptionId;
+    private int subscriptionId;
 
     /// When something of it came last, or was last missed.
-    long heardAtNs = System.nanoTime();
+    private long heardAtNs = System.nanoTime();
 
     /// Where a batch came damaged last; -1: nowhere.
-    long damagedOffset = -1;
+    private long damagedOffset = -1;
 
     /// The leader could not be reached: another node forwards.
-    boolean isDetour;
+    private boolean isDetour;
 
-    long subscribeAtNs = System.nanoTime();
+    private long subscribeAtNs = System.nanoTime();
 
     /// Whether nothing of it is wanted now.
-    boolean isPaused;
+    private boolean isPaused;
 
     /// What came before or during a pause, in order.
     private final Deque<Push> kept = new ArrayDeque<>();
 
     private long keptBytes;
 
-    /// @param leaderEpoch highest one seen before; [ReadCursor#NO_EPOCH]: none
+    /// @param topicId the ID of the topic to read; empty for whichever topic has the name now
+    /// @param previous the state that this one replaces after a seek, if any. Its pause is carried
+    ///   over, and so is its leader epoch if the topic is the same
     /// @param rack where the reader runs; empty: leaders serve
-    ReadAssignment(TopicPartition partition, StartPosition start, int leaderEpoch, String rack) {
+    ReadAssignment(
+            TopicPartition partition,
+            StartPosition start,
+            ByteString topicId,
+            @Nullable ReadAssignment previous,
+            String rack) {
         this.replica = new ReplicaChoice(rack, System.nanoTime());
         this.partition = partition;
         this.start = start;
@@ -87,7 +94,80 @@ final class ReadAssignment {
                 start instanceof StartPosition.AtOffset(long offset)
                         ? OptionalLong.of(offset)
                         : OptionalLong.empty();
+        int leaderEpoch =
+                previous == null || !previous.topicId.equals(topicId)
+                        ? ReadCursor.NO_EPOCH
+                        : previous.cursor.leaderEpoch();
         this.cursor = new ReadCursor(known, leaderEpoch);
+        this.topicId = topicId;
+        this.topicSeenAt = previous == null ? 0 : previous.topicSeenAt;
+        this.isPaused = previous != null && previous.isPaused;
+    }
+
+    ByteString topicId() {
+        return topicId;
+    }
+
+    /// Returns whether metadata describes the topic that is being read. If the topic's ID is not
+    /// known yet, the given one is adopted.
+    boolean observeTopic(ByteString id, long metadataOffset) {
+        if (topicId.isEmpty()) {
+            topicId = id;
+        }
+        boolean isSame = topicId.equals(id);
+        if (isSame) {
+            topicSeenAt = Math.max(topicSeenAt, metadataOffset);
+        }
+        return isSame;
+    }
+
+    /// Returns whether metadata at this offset is older than the metadata that showed the topic.
+    boolean isStaleMetadata(long metadataOffset) {
+        return metadataOffset < topicSeenAt;
+    }
+
+    /// Returns the fetch stream that the partition is subscribed on, or `null` if there is none.
+    @Nullable FetchCall call() {
+        return call;
+    }
+
+    int subscriptionId() {
+        return subscriptionId;
+    }
+
+    /// Returns the `System.nanoTime()` at which the next attempt to subscribe is due.
+    long subscribeAtNs() {
+        return subscribeAtNs;
+    }
+
+    /// Returns whether the current subscription goes through a node that forwards to the leader.
+    boolean hasForwardedSubscription() {
+        return isDetour && call != null;
+    }
+
+    boolean isPaused() {
+        return isPaused;
+    }
+
+    void setPaused(boolean isPaused) {
+        this.isPaused = isPaused;
+    }
+
+    /// Returns whether nothing has arrived for longer than `timeoutNs`. If so, the timer restarts.
+    boolean checkIdleTimeout(long nowNs, long timeoutNs) {
+        if (nowNs - heardAtNs <= timeoutNs) {
+            return false;
+        }
+        heardAtNs = nowNs;
+        return true;
+    }
+
+    /// Records the offset of a corrupt batch, and returns whether the previous corrupt batch had
+    /// the same offset.
+    boolean recordCorruptBatch(long offset) {
+        boolean isRepeated = damagedOffset == offset;
+        damagedOffset = offset;
+        return isRepeated;
     }
 
     /// Puts a push aside, and lets the node send for other partitions.
@@ -137,9 +217,7 @@ final class ReadAssignment {
 
     /// The subscription is given up for a better one, due now.
     void moveOn() {
-        if (call != null) {
-            call.unsubscribe(subscriptionId);
-        }
+        sendUnsubscribe();
         call = null;
         subscribeAtNs = System.nanoTime();
     }
@@ -149,6 +227,21 @@ final class ReadAssignment {
         heardAtNs = System.nanoTime();
         backoff.reset();
         replica.succeeded();
+    }
+
+    /// Records the stream that the next subscription uses.
+    ///
+    /// @param isDetour whether its node forwards to the leader
+    void attachTo(FetchCall call, boolean isDetour) {
+        this.call = call;
+        this.isDetour = isDetour;
+    }
+
+    /// Asks the node, if there is one, to end the current subscription.
+    void sendUnsubscribe() {
+        if (call != null) {
+            call.unsubscribe(subscriptionId);
+        }
     }
 
     /// Goes on where reading stands, or begins.

@@ -85,7 +85,7 @@ public final class Reader implements AutoCloseable {
     /// on its way, and `creditBytes` of all that are paused.
     public void pause(TopicPartition partition) {
         var assignment = assignment(partition);
-        assignment.isPaused = true;
+        assignment.setPaused(true);
         if (push != null && push.assignment() == assignment) {
             assignment.keep(push, true);
             push = null;
@@ -95,8 +95,8 @@ public final class Reader implements AutoCloseable {
     /// Reads on where a partition was paused.
     public void resume(TopicPartition partition) {
         var assignment = assignment(partition);
-        if (assignment.isPaused) {
-            assignment.isPaused = false;
+        if (assignment.isPaused()) {
+            assignment.setPaused(false);
             resumed.add(assignment);
         }
     }
@@ -314,7 +314,7 @@ public final class Reader implements AutoCloseable {
                 return null;
             }
             var assignment = resumed.getFirst();
-            push = assignment.isPaused ? null : assignment.takeKept();
+            push = assignment.isPaused() ? null : assignment.takeKept();
             if (push == null) {
                 resumed.removeFirst();
             }
@@ -325,8 +325,7 @@ public final class Reader implements AutoCloseable {
     /// A batch came damaged. What the way did to it is not there the second time.
     private void onDamage(ReadAssignment assignment, ClientException.CorruptBatch damage) {
         drop(assignment);
-        boolean isSecond = assignment.damagedOffset == damage.offset();
-        assignment.damagedOffset = damage.offset();
+        boolean isSecond = assignment.recordCorruptBatch(damage.offset());
         if (!isSecond) {
             return;
         }
@@ -350,9 +349,7 @@ public final class Reader implements AutoCloseable {
     private void drop(ReadAssignment assignment) {
         dropPush(assignment.partition);
         assignment.dropKept();
-        if (assignment.call != null) {
-            assignment.call.unsubscribe(assignment.subscriptionId);
-        }
+        assignment.sendUnsubscribe();
         subscriptions.again(assignment);
     }
 
@@ -413,7 +410,7 @@ public final class Reader implements AutoCloseable {
             var batches = RecordBatches.in(ByteStrings.unwrap(response.getRecordBatches()));
             var next =
                     new ReadAssignment.Push(assignment, call, batches.iterator(), sizeBytes, true);
-            if (!assignment.isPaused) {
+            if (!assignment.isPaused()) {
                 push = next;
             } else if (subscriptions.keptBytes() + sizeBytes > config.creditBytes()) {
                 // Many are paused: all together they may keep no more than a node may send.

@@ -40,10 +40,10 @@ final class SilenceWatch {
         }
         var asked = new HashSet<String>();
         for (var assignment : assignments) {
-            if (assignment.call != null && nowNs - assignment.heardAtNs > SILENCE_NS) {
-                assignment.heardAtNs = nowNs;
+            var call = assignment.call();
+            if (call != null && assignment.checkIdleTimeout(nowNs, SILENCE_NS)) {
                 if (asked.add(assignment.partition.topic())) {
-                    ask(assignment.partition.topic(), nodes.witnessOf(assignment.call.node()));
+                    ask(assignment.partition.topic(), nodes.witnessOf(call.node()));
                 }
             }
         }
@@ -55,7 +55,7 @@ final class SilenceWatch {
             Collection<ReadAssignment> assignments,
             List<ReadAssignment> moved) {
         for (var assignment : assignments) {
-            var call = assignment.call;
+            var call = assignment.call();
             if (call == null || !assignment.partition.topic().equals(answer.getTopic().getName())) {
                 continue;
             }

@@ -8,7 +8,6 @@ import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.NearerReplica;
 import dev.weir.api.v1.TopicPartitions;
-import dev.weir.client.core.ReadCursor;
 
 import io.grpc.Channel;
 
@@ -73,22 +72,14 @@ final class Subscriptions {
     /// so that a leader from before does not answer for it.
     void assign(TopicPartition partition, StartPosition start) {
         var before = assignments.get(partition);
-        assign(partition, start, before == null ? ByteString.EMPTY : before.topicId);
+        assign(partition, start, before == null ? ByteString.EMPTY : before.topicId());
     }
 
     /// @param topicId of the very topic that is meant; empty: whichever has the name now
     void assign(TopicPartition partition, StartPosition start, ByteString topicId) {
         var before = assignments.get(partition);
         remove(partition);
-        int leaderEpoch =
-                before == null || !before.topicId.equals(topicId)
-                        ? ReadCursor.NO_EPOCH
-                        : before.cursor.leaderEpoch();
-        var assignment = new ReadAssignment(partition, start, leaderEpoch, rack);
-        assignment.topicId = topicId;
-        assignment.topicSeenAt = before == null ? 0 : before.topicSeenAt;
-        assignment.isPaused = before != null && before.isPaused;
-        assignments.put(partition, assignment);
+        assignments.put(partition, new ReadAssignment(partition, start, topicId, before, rack));
     }
 
     /// Takes all partitions of a topic in, and from now on those that it gets.
@@ -157,14 +148,14 @@ final class Subscriptions {
                 // Gone with its topic, as one before it has found out.
                 continue;
             }
-            if (assignment.call != null && assignment.replica.isToAsk(nowNs)) {
+            if (assignment.call() != null && assignment.replica.isToAsk(nowNs)) {
                 moveOn(assignment);
             }
-            if (assignment.isToSubscribe() && nowNs - assignment.subscribeAtNs >= 0) {
+            if (assignment.isToSubscribe() && nowNs - assignment.subscribeAtNs() >= 0) {
                 subscribe(assignment, topics);
             }
-            if (assignment.isToSubscribe() && assignment.subscribeAtNs - nextNs < 0) {
-                nextNs = assignment.subscribeAtNs;
+            if (assignment.isToSubscribe() && assignment.subscribeAtNs() - nextNs < 0) {
+                nextNs = assignment.subscribeAtNs();
             }
         }
         return isTopicNew ? nowNs : nextNs;
@@ -184,7 +175,7 @@ final class Subscriptions {
 
     /// A subscription is given up for a better one, or for none.
     void moveOn(ReadAssignment assignment) {
-        byId.remove(assignment.subscriptionId);
+        byId.remove(assignment.subscriptionId());
         assignment.moveOn();
     }
 
@@ -195,14 +186,14 @@ final class Subscriptions {
 
     /// Enough was kept of a paused partition. What is on its way still finds it.
     void halt(ReadAssignment assignment) {
-        if (assignment.call != null) {
+        if (assignment.call() != null) {
             assignment.moveOn();
         }
     }
 
     /// A subscription is over; another one follows after a while.
     void again(ReadAssignment assignment) {
-        byId.remove(assignment.subscriptionId);
+        byId.remove(assignment.subscriptionId());
         assignment.again();
     }
 
@@ -228,7 +219,7 @@ final class Subscriptions {
         } else if (!refusals.isKept()) {
             assignments.remove(assignment.partition);
             nodes.waits().end(assignment);
-            if (isUnknown && !assignment.topicId.isEmpty()) {
+            if (isUnknown && !assignment.topicId().isEmpty()) {
                 removeAll(topic);
                 throw StatusMapping.deletedTopic(topic, false);
             }
@@ -248,7 +239,7 @@ final class Subscriptions {
         }
         callsByNode.remove(call.node(), call);
         for (var assignment : assignments.values()) {
-            if (assignment.call == call) {
+            if (assignment.call() == call) {
                 nodes.waits().failed(assignment, failure);
                 again(assignment);
             }
@@ -267,7 +258,7 @@ final class Subscriptions {
     /// A node can be reached again: what went around it subscribes anew, there if it leads.
     private void endDetours() {
         for (var assignment : assignments.values()) {
-            if (assignment.isDetour && assignment.call != null) {
+            if (assignment.hasForwardedSubscription()) {
                 moveOn(assignment);
             }
         }
@@ -278,8 +269,7 @@ final class Subscriptions {
             ReadAssignment assignment, Map<String, Optional<DescribeTopicResponse>> topics) {
         var nearer = assignment.replica.address();
         if (!nearer.isEmpty() && nodes.route(nearer).equals(nearer)) {
-            assignment.isDetour = false;
-            subscribeAt(nearer, assignment);
+            subscribeAt(nearer, assignment, false);
             return;
         }
         assignment.replica.over(System.nanoTime());
@@ -307,8 +297,7 @@ final class Subscriptions {
             return;
         }
         var node = nodes.route(leader);
-        assignment.isDetour = !node.equals(leader);
-        subscribeAt(node, assignment);
+        subscribeAt(node, assignment, !node.equals(leader));
     }
 
     /// @return empty: it was asked for in vain in this turn
@@ -336,23 +325,14 @@ final class Subscriptions {
 
     /// Whether a description is of the topic that is read.
     private static boolean isOf(DescribeTopicResponse described, ReadAssignment assignment) {
-        var id = described.getTopic().getId();
-        if (assignment.topicId.isEmpty()) {
-            assignment.topicId = id;
-        }
-        boolean isSame = assignment.topicId.equals(id);
-        if (isSame) {
-            assignment.topicSeenAt =
-                    Math.max(assignment.topicSeenAt, described.getMetadataOffset());
-        }
-        return isSame;
+        return assignment.observeTopic(described.getTopic().getId(), described.getMetadataOffset());
     }
 
     /// Another topic has the name. Its offsets mean other records, so it is not read on where the
     /// one before stood.
     private void remade(ReadAssignment assignment, DescribeTopicResponse described) {
         boolean isCurrent = assignments.get(assignment.partition) == assignment;
-        boolean isOld = described.getMetadataOffset() < assignment.topicSeenAt;
+        boolean isOld = assignment.isStaleMetadata(described.getMetadataOffset());
         if (!isCurrent) {
             return;
         }
@@ -364,7 +344,7 @@ final class Subscriptions {
         }
     }
 
-    private void subscribeAt(String node, ReadAssignment assignment) {
+    private void subscribeAt(String node, ReadAssignment assignment, boolean isForwarded) {
         var call =
                 callsByNode.computeIfAbsent(
                         node,
@@ -374,14 +354,14 @@ final class Subscriptions {
                                         nodes.channel(address),
                                         config.creditBytes(),
                                         events));
-        assignment.call = call;
-        byId.remove(assignment.subscriptionId);
+        assignment.attachTo(call, isForwarded);
+        byId.remove(assignment.subscriptionId());
         var subscribe =
                 assignment.subscription(
                         ++lastId,
                         config.maxPushBytes(),
                         whole.partitionCount(assignment.partition.topic()));
-        byId.put(assignment.subscriptionId, assignment);
+        byId.put(assignment.subscriptionId(), assignment);
         call.subscribe(subscribe);
     }
 }
