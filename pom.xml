@@ -14,6 +14,7 @@
   <modules>
     <module>api-proto</module>
     <module>record-format</module>
+    <module>server-common</module>
     <module>log-engine</module>
     <module>replica-engine</module>
     <module>metadata-quorum</module>
@@ -113,6 +114,11 @@
       <dependency>
         <groupId>dev.weir</groupId>
         <artifactId>record-format</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>server-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

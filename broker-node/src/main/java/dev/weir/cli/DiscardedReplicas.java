@@ -2,7 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.lifecycle.DuplicateMarker;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
@@ -28,7 +28,7 @@ final class DiscardedReplicas {
     static long count(Path directory) {
         return new RealDisk()
                 .list(directory).stream()
-                        .filter(entry -> PartitionId.ofDirectoryName(name(entry)).isPresent())
+                        .filter(entry -> TopicIdPartition.ofDirectoryName(name(entry)).isPresent())
                         .count();
     }
 

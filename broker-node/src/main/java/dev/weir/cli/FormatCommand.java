@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.quorum.MetadataQuorum;
 
@@ -114,7 +114,7 @@ final class FormatCommand implements Callable<Integer> {
                         .flatMap(directory -> disk.list(directory).stream())
                         .filter(
                                 entry ->
-                                        PartitionId.ofDirectoryName(
+                                        TopicIdPartition.ofDirectoryName(
                                                         String.valueOf(entry.getFileName()))
                                                 .isPresent())
                         .count();

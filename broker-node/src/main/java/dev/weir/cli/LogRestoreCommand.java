@@ -5,7 +5,7 @@ import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
@@ -73,7 +73,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     @Override
     void run(WeirClient client) {
         var id =
-                PartitionId.ofDirectoryName(
+                TopicIdPartition.ofDirectoryName(
                         String.valueOf(directory.toAbsolutePath().normalize().getFileName()));
         if (id.isEmpty() || !Files.isDirectory(directory)) {
             throw new CommandFailure(

@@ -29,6 +29,7 @@ class ArchitectureTest {
                 .resideInAnyPackage(
                         "com.google.re2j",
                         "dev.weir.broker..core",
+                        "dev.weir.common",
                         "dev.weir.log.epoch",
                         "dev.weir.log.producer",
                         "dev.weir.metadata.config",

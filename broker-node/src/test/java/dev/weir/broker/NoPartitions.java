@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaChange;
@@ -14,7 +14,7 @@ import java.util.Optional;
 public record NoPartitions() implements PartitionRegistry {
 
     @Override
-    public Optional<Partition> find(PartitionId id) {
+    public Optional<Partition> find(TopicIdPartition id) {
         return Optional.empty();
     }
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
@@ -29,7 +29,7 @@ import java.util.UUID;
 
 class LogCommandTest {
 
-    private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
+    private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(3, 4), 0);
 
     @TempDir Path directory;
     private final StringWriter out = new StringWriter();

@@ -282,8 +282,7 @@ public final class Producer implements AutoCloseable {
     private void checkLargeRecord(ProducerTopic.Partition partition, long aloneBytes) {
         var limit = partition.sizeLimit;
         if (aloneBytes > limit.bytes() && !loop.isTurnThread()) {
-            var id = new TopicPartition(partition.id.topic(), partition.id.partition());
-            limit = RecordSizeLimit.fetch(calls, id, config);
+            limit = RecordSizeLimit.fetch(calls, partition.id, config);
             partition.sizeLimit = limit;
         }
         if (aloneBytes > limit.bytes()) {

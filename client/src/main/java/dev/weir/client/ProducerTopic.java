@@ -3,7 +3,6 @@ package dev.weir.client;
 
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.PartitionId;
 import dev.weir.client.core.StickyPartition;
 
 import org.jspecify.annotations.Nullable;
@@ -18,7 +17,7 @@ final class ProducerTopic {
 
     /// One partition. Its lock guards accumulator and flags; full batches are taken without it.
     static final class Partition {
-        final PartitionId id;
+        final TopicPartition id;
         final TopicRef topicRef;
         final PartitionAccumulator<SendCallback> accumulator;
 
@@ -45,7 +44,7 @@ final class ProducerTopic {
         /// The last known limit. It is looked up again before a record is rejected.
         volatile RecordSizeLimit sizeLimit = RecordSizeLimit.INITIAL;
 
-        Partition(PartitionId id, TopicRef topicRef, PartitionAccumulator.Settings settings) {
+        Partition(TopicPartition id, TopicRef topicRef, PartitionAccumulator.Settings settings) {
             this.id = id;
             this.topicRef = topicRef;
             this.accumulator = new PartitionAccumulator<>(settings, new ConcurrentLinkedQueue<>());
@@ -95,7 +94,7 @@ final class ProducerTopic {
             int before = ever.length;
             ever = Arrays.copyOf(ever, partitionCount);
             for (int i = before; i < partitionCount; i++) {
-                ever[i] = new Partition(new PartitionId(name, i), topicRef, settings);
+                ever[i] = new Partition(new TopicPartition(name, i), topicRef, settings);
             }
         }
         partitions = Arrays.copyOf(ever, partitionCount);

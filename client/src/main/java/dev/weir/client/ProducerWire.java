@@ -14,7 +14,6 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.TopicPartitions;
-import dev.weir.client.core.PartitionId;
 import dev.weir.client.core.ProducerEffect;
 import dev.weir.client.core.ProducerIdentity;
 
@@ -230,10 +229,10 @@ final class ProducerWire implements SenderLoop.Wire {
     /// older than what was heard already says nothing.
     void postLeaders(SenderLoop loop, DescribeTopicResponse response) {
         var topic = response.getTopic();
-        var leaders = new LinkedHashMap<PartitionId, String>();
+        var leaders = new LinkedHashMap<TopicPartition, String>();
         boolean areAll = true;
         for (var partition : topic.getPartitionsList()) {
-            var id = new PartitionId(topic.getName(), partition.getPartition());
+            var id = new TopicPartition(topic.getName(), partition.getPartition());
             boolean isNewest =
                     epochs.described(
                             topic.getName(),
@@ -297,7 +296,7 @@ final class ProducerWire implements SenderLoop.Wire {
         private final SenderLoop loop;
         private final String node;
         private final long streamId;
-        private final Map<Long, PartitionId> unanswered = new ConcurrentHashMap<>();
+        private final Map<Long, TopicPartition> unanswered = new ConcurrentHashMap<>();
 
         /// Of `acks=none`.
         private final TakenBytes unnamed = new TakenBytes();
@@ -341,7 +340,7 @@ final class ProducerWire implements SenderLoop.Wire {
                             });
         }
 
-        void send(ProduceRequest request, PartitionId partition) {
+        void send(ProduceRequest request, TopicPartition partition) {
             var stream = requests;
             if (stream != null) {
                 if (acks != dev.weir.api.v1.Acks.ACKS_NONE) {

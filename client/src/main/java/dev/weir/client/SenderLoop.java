@@ -3,7 +3,6 @@ package dev.weir.client;
 
 import dev.weir.client.core.Acknowledgement;
 import dev.weir.client.core.BatchFailure;
-import dev.weir.client.core.PartitionId;
 import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
@@ -318,12 +317,12 @@ final class SenderLoop {
     }
 
     /// The bytes that a request had, for the core's credit.
-    void sent(long streamId, PartitionId partition, int batchBytes, int requestBytes) {
+    void sent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         core.onSent(streamId, partition, batchBytes, requestBytes);
     }
 
     private void deliver(
-            PartitionId id, ProducerBatch<SendCallback> batch, Acknowledgement acknowledgement) {
+            TopicPartition id, ProducerBatch<SendCallback> batch, Acknowledgement acknowledgement) {
         var durability =
                 switch (acknowledgement.durability()) {
                     case 3 -> Durability.FSYNC;
@@ -357,7 +356,7 @@ final class SenderLoop {
         }
     }
 
-    private void fail(PartitionId id, ProducerBatch<SendCallback> batch, BatchFailure failure) {
+    private void fail(TopicPartition id, ProducerBatch<SendCallback> batch, BatchFailure failure) {
         var exception = toException(id, failure);
         for (int i = 0; i < batch.recordCount(); i++) {
             tell(batch.callback(i), null, exception);
@@ -376,7 +375,7 @@ final class SenderLoop {
         }
     }
 
-    private static ClientException toException(PartitionId id, BatchFailure failure) {
+    private static ClientException toException(TopicPartition id, BatchFailure failure) {
         return switch (failure) {
             case BatchFailure.Refused(RuntimeException cause) -> StatusMapping.toException(cause);
             case BatchFailure.TimedOut(boolean isOutcomeUnknown, RuntimeException last) ->

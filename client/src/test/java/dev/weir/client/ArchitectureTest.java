@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -23,16 +25,17 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage("dev.weir.client.core")
                 .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage(
-                        "dev.weir.client.core",
-                        "dev.weir.record",
-                        "java.lang..",
-                        "java.nio",
-                        "java.util",
-                        "java.util.stream",
-                        "java.util.function",
-                        "org.jspecify.annotations")
+                .onlyDependOnClassesThat(
+                        resideInAnyPackage(
+                                        "dev.weir.client.core",
+                                        "dev.weir.record",
+                                        "java.lang..",
+                                        "java.nio",
+                                        "java.util",
+                                        "java.util.stream",
+                                        "java.util.function",
+                                        "org.jspecify.annotations")
+                                .or(equivalentTo(TopicPartition.class)))
                 .because("it runs unchanged in the simulator: no network, clock, thread or lock")
                 .check(CLASSES);
         noClasses()
@@ -58,6 +61,7 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.weir.broker..",
+                        "dev.weir.common",
                         "dev.weir.log..",
                         "dev.weir.metadata..",
                         "dev.weir.internal..")

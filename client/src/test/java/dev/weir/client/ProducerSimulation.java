@@ -4,7 +4,6 @@ package dev.weir.client;
 import dev.weir.client.core.Acknowledgement;
 import dev.weir.client.core.BatchFailure;
 import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.PartitionId;
 import dev.weir.client.core.ProduceOutcome;
 import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
@@ -170,7 +169,7 @@ final class ProducerSimulation {
 
     private void takeBatches() {
         for (int p = 0; p < PARTITIONS; p++) {
-            var id = new PartitionId("t", p);
+            var id = new TopicPartition("t", p);
             while (true) {
                 var expired = accumulators.get(p).pollExpired(nowNs);
                 if (expired != null) {
@@ -383,9 +382,9 @@ final class ProducerSimulation {
             return;
         }
         var seen = leaders.clone();
-        var known = new LinkedHashMap<PartitionId, String>();
+        var known = new LinkedHashMap<TopicPartition, String>();
         for (int p = 0; p < PARTITIONS; p++) {
-            known.put(new PartitionId("t", p), seen[p]);
+            known.put(new TopicPartition("t", p), seen[p]);
         }
         in(delayNs(), () -> perform(core.onLeaders("t", known, true, nowNs)));
     }

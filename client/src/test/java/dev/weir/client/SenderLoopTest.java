@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.PartitionId;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
 import dev.weir.record.Compression;
@@ -31,7 +30,7 @@ class SenderLoopTest {
 
     private final ProducerTopic.Partition partition =
             new ProducerTopic.Partition(
-                    new PartitionId("t", 0),
+                    new TopicPartition("t", 0),
                     TopicRef.getDefaultInstance(),
                     new PartitionAccumulator.Settings(
                             Compression.NONE, BATCH_BYTES, 0, LONG.toNanos()));

@@ -10,7 +10,7 @@ import dev.weir.broker.group.classic.core.Opaque;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.HashMap;
 import java.util.List;
@@ -250,7 +250,8 @@ final class ClassicProgram implements Engine.Process {
                 });
     }
 
-    private void commit(ClassicEvent.Who who, SortedMap<TopicPartition, CommittedOffset> offsets) {
+    private void commit(
+            ClassicEvent.Who who, SortedMap<TopicIdPartition, CommittedOffset> offsets) {
         simulation.ask(
                 this,
                 number -> new GroupEvent.Progressed(number, who, offsets),
@@ -268,7 +269,7 @@ final class ClassicProgram implements Engine.Process {
         var who = who();
         if (!positions.isEmpty()) {
             positions.replaceAll((_, position) -> position + 1 + engine.below(9));
-            var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+            var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
             positions.forEach(
                     (partition, position) ->
                             offsets.put(

@@ -9,9 +9,9 @@ import dev.weir.broker.group.core.GroupRecord;
 import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.group.core.GroupShard;
 import dev.weir.broker.group.core.GroupTime;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -51,7 +51,7 @@ final class ClassicSimulation {
     private final ClusterImage image;
     private final List<ClassicProgram> programs = new ArrayList<>();
     private final List<GroupRecord> log = new ArrayList<>();
-    private final Map<TopicPartition, CommittedOffset> committed = new HashMap<>();
+    private final Map<TopicIdPartition, CommittedOffset> committed = new HashMap<>();
     private final Map<Long, Consumer<GroupEffect>> waiting = new HashMap<>();
     private GroupShard shard = new GroupShard(SETTINGS);
     private List<GroupRecord> pending = List.of();
@@ -88,11 +88,11 @@ final class ClassicSimulation {
                 0,
                 0,
                 false,
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
-    static TopicPartition partition(int number) {
-        return new TopicPartition(TOPIC, number);
+    static TopicIdPartition partition(int number) {
+        return new TopicIdPartition(TOPIC, number);
     }
 
     private Outcome run(long seed) {

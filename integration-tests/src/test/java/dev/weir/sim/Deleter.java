@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuestion;
 
@@ -50,13 +50,13 @@ final class Deleter {
                     long start = found.logStartOffset();
                     long end = start + random.nextLong(found.highWatermark() - start + 1);
                     if (end > start) {
-                        delete(partition, new DeletedRecords(end, found.leaderEpoch()));
+                        delete(partition, new DeletionBoundary(end, found.leaderEpoch()));
                     }
                 });
     }
 
-    private void delete(int partition, DeletedRecords wanted) {
-        var id = new TopicPartition(simulation.topicId(), partition);
+    private void delete(int partition, DeletionBoundary wanted) {
+        var id = new TopicIdPartition(simulation.topicId(), partition);
         simulation
                 .operator()
                 .submit(
@@ -71,7 +71,7 @@ final class Deleter {
                         });
     }
 
-    private void awaitLeader(int partition, DeletedRecords deleted) {
+    private void awaitLeader(int partition, DeletionBoundary deleted) {
         var hasHeard = new boolean[1];
         ask(
                 partition,

@@ -6,7 +6,7 @@ import dev.weir.broker.produce.Leaders;
 import dev.weir.broker.routing.ProduceUpstream;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
@@ -90,7 +90,7 @@ final class ForwardNet implements Leaders, PartitionRegistry {
         }
     }
 
-    private ForwardPartition partition(PartitionId id) {
+    private ForwardPartition partition(TopicIdPartition id) {
         return simulation.partitions().get(id.partition());
     }
 
@@ -102,7 +102,7 @@ final class ForwardNet implements Leaders, PartitionRegistry {
     }
 
     @Override
-    public Leadership of(PartitionId partition) {
+    public Leadership of(TopicIdPartition partition) {
         return partition(partition).leadership();
     }
 
@@ -225,7 +225,7 @@ final class ForwardNet implements Leaders, PartitionRegistry {
     // ------------------------------------------------------------------ replicas of the gateway
 
     @Override
-    public Optional<Partition> find(PartitionId id) {
+    public Optional<Partition> find(TopicIdPartition id) {
         return Optional.of(new Replica(id));
     }
 
@@ -241,14 +241,14 @@ final class ForwardNet implements Leaders, PartitionRegistry {
 
     private final class Replica implements Partition {
 
-        private final PartitionId id;
+        private final TopicIdPartition id;
 
-        Replica(PartitionId id) {
+        Replica(TopicIdPartition id) {
             this.id = id;
         }
 
         @Override
-        public PartitionId id() {
+        public TopicIdPartition id() {
             return id;
         }
 

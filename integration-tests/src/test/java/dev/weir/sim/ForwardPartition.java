@@ -2,8 +2,8 @@
 package dev.weir.sim;
 
 import dev.weir.broker.routing.core.Leadership;
-import dev.weir.log.PartitionId;
-import dev.weir.metadata.record.DeletedRecords;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.ProduceListener;
@@ -44,7 +44,7 @@ final class ForwardPartition {
 
     private final ForwardSimulation simulation;
     private final Engine engine;
-    private final PartitionId id;
+    private final TopicIdPartition id;
     private final List<Entry> log = new ArrayList<>();
     private final List<Taken> taken = new ArrayList<>();
     private final Leader[] heard = new Leader[ForwardSimulation.NODES + 1];
@@ -60,11 +60,11 @@ final class ForwardPartition {
     ForwardPartition(ForwardSimulation simulation, UUID topicId, int partition) {
         this.simulation = simulation;
         this.engine = simulation.engine();
-        this.id = new PartitionId(topicId, partition);
+        this.id = new TopicIdPartition(topicId, partition);
         Arrays.fill(heard, image);
     }
 
-    PartitionId id() {
+    TopicIdPartition id() {
         return id;
     }
 
@@ -142,7 +142,7 @@ final class ForwardPartition {
                 image.epoch,
                 image.epoch,
                 false,
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
     /// Whether the replica of a node leads in this epoch, as far as it knows.

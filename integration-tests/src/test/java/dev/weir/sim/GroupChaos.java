@@ -5,7 +5,7 @@ import dev.weir.broker.group.GroupListener;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.TreeMap;
@@ -265,11 +265,11 @@ final class GroupChaos {
     }
 
     private GroupEvent change(String group, long call, GroupNode node) {
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
-        var removed = new TreeSet<TopicPartition>();
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+        var removed = new TreeSet<TopicIdPartition>();
         for (var topic : node.image().topics().all()) {
             var partition =
-                    new TopicPartition(topic.topicId(), engine.below(topic.partitions().size()));
+                    new TopicIdPartition(topic.topicId(), engine.below(topic.partitions().size()));
             switch (engine.below(4)) {
                 case 0 -> {
                     simulation.checker().forget(group, partition);

@@ -5,7 +5,7 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupRecord;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.MemberState;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +29,7 @@ final class GroupChecker {
     /// Who commits from outside of the group.
     private static final String OUTSIDE = "";
 
-    private record Key(String group, TopicPartition partition) {}
+    private record Key(String group, TopicIdPartition partition) {}
 
     private record Mark(Key key, String memberId, long offset, int lineage) {}
 
@@ -43,7 +43,7 @@ final class GroupChecker {
     /// A group as the log has it.
     private static final class Truth {
         final SortedMap<String, MemberState> members = new TreeMap<>();
-        final SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
+        final SortedMap<TopicIdPartition, CommittedOffset> offsets = new TreeMap<>();
         long emptySinceMs;
         long forgottenAtMark = -1;
     }
@@ -72,7 +72,7 @@ final class GroupChecker {
         return histories.computeIfAbsent(key, _ -> new History());
     }
 
-    private boolean exists(TopicPartition partition) {
+    private boolean exists(TopicIdPartition partition) {
         return simulation.metadata().newest().topics().partition(partition).isPresent();
     }
 
@@ -82,7 +82,7 @@ final class GroupChecker {
     }
 
     /// What a group has committed.
-    SortedMap<TopicPartition, CommittedOffset> offsets(String group) {
+    SortedMap<TopicIdPartition, CommittedOffset> offsets(String group) {
         return Collections.unmodifiableSortedMap(truth(group).offsets);
     }
 
@@ -153,7 +153,7 @@ final class GroupChecker {
         return memberId.isEmpty() ? "nobody" : memberId;
     }
 
-    private static String owner(Truth truth, TopicPartition partition) {
+    private static String owner(Truth truth, TopicIdPartition partition) {
         for (var member : truth.members.values()) {
             if (member.grants().containsKey(partition)) {
                 return member.memberId();
@@ -182,7 +182,7 @@ final class GroupChecker {
     }
 
     private void demandOneOwner(String group, Truth truth) {
-        var owners = new HashMap<TopicPartition, String>();
+        var owners = new HashMap<TopicIdPartition, String>();
         for (var member : truth.members.values()) {
             for (var partition : member.grants().keySet()) {
                 var other = owners.put(partition, member.memberId());
@@ -198,7 +198,7 @@ final class GroupChecker {
     }
 
     /// Whoever the group still counts as a member reads only what is his.
-    private void demandOwner(Truth truth, TopicPartition partition, String memberId) {
+    private void demandOwner(Truth truth, TopicIdPartition partition, String memberId) {
         if (truth.members.containsKey(memberId) && !owner(truth, partition).equals(memberId)) {
             throw new Violation(
                     "O", memberId + " reads " + partition + " of " + name(owner(truth, partition)));
@@ -213,7 +213,7 @@ final class GroupChecker {
     int begins(
             String group,
             String memberId,
-            TopicPartition partition,
+            TopicIdPartition partition,
             OptionalLong start,
             Map<Long, Integer> own) {
         var truth = truth(group);
@@ -245,33 +245,33 @@ final class GroupChecker {
         return lineage;
     }
 
-    void reads(String group, TopicPartition partition, Readings reader) {
+    void reads(String group, TopicIdPartition partition, Readings reader) {
         readers.computeIfAbsent(new Key(group, partition), _ -> new ArrayList<>()).add(reader);
     }
 
-    void readsNoMore(String group, TopicPartition partition, Readings reader) {
+    void readsNoMore(String group, TopicIdPartition partition, Readings reader) {
         readers.getOrDefault(new Key(group, partition), new ArrayList<>()).remove(reader);
     }
 
     /// Who reads a partition.
-    List<Readings> readers(String group, TopicPartition partition) {
+    List<Readings> readers(String group, TopicIdPartition partition) {
         return readers.getOrDefault(new Key(group, partition), List.of());
     }
 
     /// An offset that can be found again in the log.
     CommittedOffset mark(
-            String group, String memberId, TopicPartition partition, long offset, int lineage) {
+            String group, String memberId, TopicIdPartition partition, long offset, int lineage) {
         marks.add(new Mark(new Key(group, partition), memberId, offset, lineage));
         return new CommittedOffset(offset, Integer.toString(marks.size() - 1), simulation.wallMs());
     }
 
     /// An offset that is set from outside; the coordinator has it now.
-    CommittedOffset markOutside(String group, TopicPartition partition, long offset) {
+    CommittedOffset markOutside(String group, TopicIdPartition partition, long offset) {
         return mark(group, OUTSIDE, partition, offset, newLineage());
     }
 
     /// Somebody has the coordinator forget an offset, now.
-    void forget(String group, TopicPartition partition) {
+    void forget(String group, TopicIdPartition partition) {
         history(new Key(group, partition)).forgottenAtMark = marks.size();
     }
 
@@ -291,7 +291,7 @@ final class GroupChecker {
     }
 
     /// A program was told that the group goes on there, or later.
-    void stored(String group, TopicPartition partition, Readings.Place place) {
+    void stored(String group, TopicIdPartition partition, Readings.Place place) {
         var history = history(new Key(group, partition));
         var now = truth(group).offsets.get(partition);
         boolean isThere = now != null && now.offset() == place.offset();

@@ -11,7 +11,7 @@ import dev.weir.client.core.GroupMember;
 import dev.weir.client.core.GroupPartition;
 import dev.weir.client.core.MemberEffect;
 import dev.weir.client.core.MembershipEnd;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +44,7 @@ final class GroupConsumer extends GroupClient {
     private long tickAtMs;
 
     /// What the program committed, and when.
-    private record Commit(long atMs, SortedMap<TopicPartition, Readings.Place> places) {}
+    private record Commit(long atMs, SortedMap<TopicIdPartition, Readings.Place> places) {}
 
     private final Map<Long, Commit> unanswered = new TreeMap<>();
 
@@ -127,7 +127,7 @@ final class GroupConsumer extends GroupClient {
                 .forEach((partition, start) -> readings.begin(memberId, id(partition), start));
     }
 
-    private void commit(Collection<TopicPartition> partitions) {
+    private void commit(Collection<TopicIdPartition> partitions) {
         var offsets = new LinkedHashMap<GroupPartition, Long>();
         readings.positions(partitions)
                 .forEach((partition, offset) -> offsets.put(named(partition), offset));
@@ -223,7 +223,7 @@ final class GroupConsumer extends GroupClient {
     }
 
     private void send(MemberEffect.Commit<?> commit) {
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         sent = new HashMap<>();
         commit.offsets()
                 .forEach(
@@ -322,12 +322,12 @@ final class GroupConsumer extends GroupClient {
     }
 
     /// Topics are told apart by id; what they are called does not matter here.
-    private static GroupPartition named(TopicPartition partition) {
+    private static GroupPartition named(TopicIdPartition partition) {
         return new GroupPartition("", partition.topicId().toString(), partition.partition());
     }
 
-    private static TopicPartition id(GroupPartition partition) {
-        return new TopicPartition(
+    private static TopicIdPartition id(GroupPartition partition) {
+        return new TopicIdPartition(
                 java.util.UUID.fromString(partition.topicId()), partition.partition());
     }
 }

@@ -8,7 +8,7 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupRefusal;
 import dev.weir.broker.group.core.MemberClient;
 import dev.weir.broker.group.core.SubscriptionChanges;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -45,12 +45,12 @@ final class GroupHeartbeatMember extends GroupClient {
     private long epoch;
 
     /// The last report; `null` if the next heartbeat must be a full one.
-    private @Nullable SortedSet<TopicPartition> reported;
+    private @Nullable SortedSet<TopicIdPartition> reported;
 
     /// The latest assignment, until it is applied.
-    private @Nullable SortedSet<TopicPartition> pending;
+    private @Nullable SortedSet<TopicIdPartition> pending;
 
-    private SortedMap<TopicPartition, CommittedOffset> committing = new TreeMap<>();
+    private SortedMap<TopicIdPartition, CommittedOffset> committing = new TreeMap<>();
     private int stalledHeartbeats;
     private boolean isClosing;
 
@@ -142,7 +142,7 @@ final class GroupHeartbeatMember extends GroupClient {
         }
     }
 
-    private void apply(SortedSet<TopicPartition> assignment) {
+    private void apply(SortedSet<TopicIdPartition> assignment) {
         var revoked = readings.partitions();
         revoked.removeAll(assignment);
         readings.end(revoked);
@@ -165,7 +165,7 @@ final class GroupHeartbeatMember extends GroupClient {
     }
 
     private void commit() {
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         readings.positions(readings.partitions())
                 .forEach(
                         (partition, offset) ->
@@ -216,7 +216,7 @@ final class GroupHeartbeatMember extends GroupClient {
         epoch = answer.epoch();
         nextHeartbeatMs = engine.nowMs() + engine.below(HEARTBEAT_INTERVAL_MS_MAX);
         if (answer.partitions().isPresent()) {
-            var assignment = new TreeSet<TopicPartition>();
+            var assignment = new TreeSet<TopicIdPartition>();
             answer.partitions().get().forEach(given -> assignment.add(given.partition()));
             pending = assignment;
         }

@@ -2,8 +2,8 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.GroupTopic;
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
@@ -111,7 +111,7 @@ final class GroupMetadata {
                 leaderEpoch,
                 partitionEpoch,
                 false,
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
     private void change(List<MetadataRecord> records) {

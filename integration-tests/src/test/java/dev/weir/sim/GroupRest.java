@@ -2,8 +2,8 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.core.Assignor;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ final class GroupRest {
             throw new Violation(
                     "L", group + " has members " + members.keySet() + " for " + clients.size());
         }
-        var wanted = new TreeSet<TopicPartition>();
+        var wanted = new TreeSet<TopicIdPartition>();
         clients.forEach(client -> wanted.addAll(wantedBy(client)));
         for (var partition : wanted) {
             int readers = simulation.checker().readers(group, partition).size();
@@ -78,10 +78,10 @@ final class GroupRest {
         }
     }
 
-    private Set<TopicPartition> wantedBy(GroupClient client) {
+    private Set<TopicIdPartition> wantedBy(GroupClient client) {
         var subscription = client.profile.subscription();
         var pattern = Pattern.compile(subscription.pattern());
-        var wanted = new HashSet<TopicPartition>();
+        var wanted = new HashSet<TopicIdPartition>();
         for (var topic : simulation.metadata().newest().topics().all()) {
             if (subscription.topics().contains(topic.name())
                     || pattern.matcher(topic.name()).matches()) {
@@ -91,10 +91,10 @@ final class GroupRest {
         return wanted;
     }
 
-    private static List<TopicPartition> partitions(TopicImage topic) {
-        var partitions = new ArrayList<TopicPartition>();
+    private static List<TopicIdPartition> partitions(TopicImage topic) {
+        var partitions = new ArrayList<TopicIdPartition>();
         for (int partition = 0; partition < topic.partitions().size(); partition++) {
-            partitions.add(new TopicPartition(topic.topicId(), partition));
+            partitions.add(new TopicIdPartition(topic.topicId(), partition));
         }
         return partitions;
     }

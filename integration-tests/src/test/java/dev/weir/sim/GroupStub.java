@@ -5,7 +5,7 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupRefusal;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ final class GroupStub extends GroupClient {
     /// What the second thread has finished.
     ///
     /// @param epoch that it knew when it began
-    private record Late(long epoch, SortedMap<TopicPartition, Long> offsets) {}
+    private record Late(long epoch, SortedMap<TopicIdPartition, Long> offsets) {}
 
     private @Nullable GroupStream stream;
     private String memberId = "";
@@ -34,7 +34,7 @@ final class GroupStub extends GroupClient {
     private boolean isJoined;
     private long joinedAtMs;
     private long requests;
-    private final Map<Long, SortedMap<TopicPartition, CommittedOffset>> sent = new HashMap<>();
+    private final Map<Long, SortedMap<TopicIdPartition, CommittedOffset>> sent = new HashMap<>();
     private final Queue<Late> late = new ArrayDeque<>();
 
     GroupStub(GroupSimulation simulation, Profile profile) {
@@ -83,8 +83,8 @@ final class GroupStub extends GroupClient {
         }
     }
 
-    private void commit(long knownEpoch, SortedMap<TopicPartition, Long> positions) {
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+    private void commit(long knownEpoch, SortedMap<TopicIdPartition, Long> positions) {
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         positions.forEach(
                 (partition, offset) ->
                         offsets.put(partition, readings.marked(memberId, partition, offset)));

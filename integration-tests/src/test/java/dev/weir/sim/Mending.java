@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.segment.SegmentFileName;
 import dev.weir.replica.shell.LocalPartition;
 
@@ -25,7 +25,7 @@ final class Mending {
     private final Collection<LocalPartition> partitions;
     private final SimCopies copies;
     private final Consumer<LogException> onLogFailure;
-    private final Map<PartitionId, Long> notBeforeMs = new HashMap<>();
+    private final Map<TopicIdPartition, Long> notBeforeMs = new HashMap<>();
     private boolean isDue;
 
     /// @param partitions that are open, always as they are now

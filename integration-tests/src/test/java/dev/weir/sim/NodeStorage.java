@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.Retention;
 import dev.weir.log.checkpoint.BootId;
@@ -16,7 +16,6 @@ import dev.weir.log.compaction.Compaction;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.controller.core.ReplicaFault;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.Cleaner;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.FlushScheduler;
@@ -67,18 +66,18 @@ final class NodeStorage implements PartitionRegistry {
     private final RunningMarker.PreviousStop previousStop;
     private final List<UUID> users;
     private final OffsetCheckpoint highWatermarkFile;
-    private final Map<PartitionId, Long> highWatermarks;
+    private final Map<TopicIdPartition, Long> highWatermarks;
     private final PartitionServices services;
     private final int segmentBytes;
     private final Retention retention;
-    private final Map<PartitionId, ReplicaChange.Assigned> assigned = new TreeMap<>();
-    private final Map<PartitionId, LocalPartition> open = new TreeMap<>();
+    private final Map<TopicIdPartition, ReplicaChange.Assigned> assigned = new TreeMap<>();
+    private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
     private final Runnable onFailed;
     private boolean isUnproven;
     private final @Nullable Mending mending;
 
     /// Whose logs are damaged so that they cannot be opened.
-    private final Set<PartitionId> offline = new TreeSet<>();
+    private final Set<TopicIdPartition> offline = new TreeSet<>();
 
     private boolean isFollowing;
     private boolean isFailed;
@@ -243,11 +242,11 @@ final class NodeStorage implements PartitionRegistry {
     }
 
     @Override
-    public Optional<Partition> find(PartitionId id) {
+    public Optional<Partition> find(TopicIdPartition id) {
         return Optional.ofNullable(open.get(id));
     }
 
-    Optional<LocalPartition> local(PartitionId id) {
+    Optional<LocalPartition> local(TopicIdPartition id) {
         return Optional.ofNullable(open.get(id));
     }
 
@@ -328,9 +327,9 @@ final class NodeStorage implements PartitionRegistry {
     }
 
     /// With which replicas something is wrong, as the controller is told.
-    SortedMap<TopicPartition, ReplicaFault> faults() {
-        var faults = new TreeMap<TopicPartition, ReplicaFault>();
-        offline.forEach(id -> faults.put(named(id), ReplicaFault.OFFLINE));
+    SortedMap<TopicIdPartition, ReplicaFault> faults() {
+        var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
+        offline.forEach(id -> faults.put(id, ReplicaFault.OFFLINE));
         open.values()
                 .forEach(
                         partition ->
@@ -340,14 +339,10 @@ final class NodeStorage implements PartitionRegistry {
                                         .ifPresent(
                                                 fault ->
                                                         faults.put(
-                                                                named(partition.id()),
+                                                                partition.id(),
                                                                 ReplicaFault.valueOf(
                                                                         fault.name()))));
         return faults;
-    }
-
-    private static TopicPartition named(PartitionId id) {
-        return new TopicPartition(id.topicId(), id.partition());
     }
 
     private void apply(ReplicaChange.Assigned next) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -129,9 +129,9 @@ final class Operator {
     }
 
     void electPreferred() {
-        var partitions = new TreeSet<TopicPartition>();
+        var partitions = new TreeSet<TopicIdPartition>();
         for (int partition = 0; partition < simulation.plan().partitions(); partition++) {
-            partitions.add(new TopicPartition(simulation.topicId(), partition));
+            partitions.add(new TopicIdPartition(simulation.topicId(), partition));
         }
         submit(
                 new ControllerCommand.ElectLeaders(

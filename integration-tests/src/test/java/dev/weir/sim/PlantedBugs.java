@@ -153,7 +153,7 @@ final class PlantedBugs {
                             "J R",
                             "metadata-quorum/src/main/java/dev/weir/metadata/record/PartitionState.java",
                             "change.uncleanEpoch(),\n                deleted);",
-                            "change.uncleanEpoch(),\n                DeletedRecords.NONE);"),
+                            "change.uncleanEpoch(),\n                DeletionBoundary.NONE);"),
                     new Plant(
                             "what lies still is read unchecked",
                             "M B2 D",

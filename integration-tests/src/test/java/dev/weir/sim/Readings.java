@@ -2,7 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,26 +29,26 @@ final class Readings {
 
     private final GroupSimulation simulation;
     private final String group;
-    private final SortedMap<TopicPartition, Place> places = new TreeMap<>();
+    private final SortedMap<TopicIdPartition, Place> places = new TreeMap<>();
 
     /// The lineage of each offset that the program has said, by partition.
-    private final Map<TopicPartition, Map<Long, Integer>> said = new HashMap<>();
+    private final Map<TopicIdPartition, Map<Long, Integer>> said = new HashMap<>();
 
     Readings(GroupSimulation simulation, String group) {
         this.simulation = simulation;
         this.group = group;
     }
 
-    SortedSet<TopicPartition> partitions() {
+    SortedSet<TopicIdPartition> partitions() {
         return new TreeSet<>(places.keySet());
     }
 
-    Place place(TopicPartition partition) {
+    Place place(TopicIdPartition partition) {
         return places.get(partition);
     }
 
     /// Where reading stands in some partitions.
-    SortedMap<TopicPartition, Place> places(Collection<TopicPartition> partitions) {
+    SortedMap<TopicIdPartition, Place> places(Collection<TopicIdPartition> partitions) {
         var some = new TreeMap<>(places);
         some.keySet().retainAll(partitions);
         return some;
@@ -57,7 +57,7 @@ final class Readings {
     /// Begins to read.
     ///
     /// @param start committed offset, as the group says it; empty: from the first record
-    void begin(String memberId, TopicPartition partition, OptionalLong start) {
+    void begin(String memberId, TopicIdPartition partition, OptionalLong start) {
         var lineages = said.getOrDefault(partition, Map.of());
         int lineage = simulation.checker().begins(group, memberId, partition, start, lineages);
         places.put(partition, new Place(memberId, start.orElse(0), lineage));
@@ -65,7 +65,7 @@ final class Readings {
         simulation.checker().reads(group, partition, this);
     }
 
-    void end(Collection<TopicPartition> partitions) {
+    void end(Collection<TopicIdPartition> partitions) {
         for (var partition : List.copyOf(partitions)) {
             places.remove(partition);
             simulation.engine().trace("someone of " + group + " stops reading " + partition);
@@ -101,8 +101,8 @@ final class Readings {
     }
 
     /// How far the program got: what it commits.
-    SortedMap<TopicPartition, Long> positions(Collection<TopicPartition> partitions) {
-        var positions = new TreeMap<TopicPartition, Long>();
+    SortedMap<TopicIdPartition, Long> positions(Collection<TopicIdPartition> partitions) {
+        var positions = new TreeMap<TopicIdPartition, Long>();
         for (var partition : partitions) {
             var place = places.get(partition);
             positions.put(partition, place.offset());
@@ -115,7 +115,7 @@ final class Readings {
     /// An offset on its way to the coordinator, marked so that it is known again in the log.
     ///
     /// @throws Violation the program has never said it
-    CommittedOffset marked(String memberId, TopicPartition partition, long offset) {
+    CommittedOffset marked(String memberId, TopicIdPartition partition, long offset) {
         var lineage = said.getOrDefault(partition, Map.of()).get(offset);
         if (lineage == null) {
             throw new Violation("K", memberId + " commits " + offset + ", which nobody asked for");

@@ -7,11 +7,10 @@ import dev.weir.broker.lifecycle.core.LifecycleEvent;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.metadata.ProducerIds;
 import dev.weir.broker.metadata.ReplicaAssigner;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.ReplicaRequests;
 import dev.weir.replica.core.IsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
@@ -51,7 +50,7 @@ final class SimBroker {
     private ClusterImage newest = ClusterImage.EMPTY;
     private ClusterImage followed = ClusterImage.EMPTY;
     private boolean isStopping;
-    private SortedMap<TopicPartition, ReplicaFault> faults = new TreeMap<>();
+    private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
     private long lookedForFaultsMs;
 
     SimBroker(Simulation simulation, SimNode node) {
@@ -185,10 +184,10 @@ final class SimBroker {
                 .thenAccept(outcome -> on(new LifecycleEvent.Answered(call.callId(), outcome)));
     }
 
-    private void readLogEnds(SortedSet<TopicPartition> wanted) {
-        var ends = new TreeMap<TopicPartition, ControllerCommand.LogEnd>();
+    private void readLogEnds(SortedSet<TopicIdPartition> wanted) {
+        var ends = new TreeMap<TopicIdPartition, ControllerCommand.LogEnd>();
         for (var one : wanted) {
-            storage.local(new PartitionId(one.topicId(), one.partition()))
+            storage.local(one)
                     .ifPresent(
                             local ->
                                     ends.put(
@@ -201,12 +200,12 @@ final class SimBroker {
     }
 
     /// Now and then twice.
-    private void answerIsr(TopicPartition partition, long number, IsrOutcome outcome) {
+    private void answerIsr(TopicIdPartition partition, long number, IsrOutcome outcome) {
         if (engine.isTracing()) {
             engine.trace(node.id() + " hears " + number + " " + outcome);
         }
         var isTwice = simulation.net().isFaulty() && engine.chance(50);
-        storage.local(new PartitionId(partition.topicId(), partition.partition()))
+        storage.local(partition)
                 .ifPresent(
                         local -> {
                             local.isrAnswered(number, outcome);
@@ -220,26 +219,24 @@ final class SimBroker {
     private final class Requests implements ReplicaRequests {
 
         @Override
-        public void proposeIsr(PartitionId partition, ReplicaEffect.ProposeIsr proposal) {
+        public void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal) {
             if (engine.isTracing()) {
                 engine.trace(node.id() + " p" + partition.partition() + " " + proposal);
             }
-            on(new LifecycleEvent.IsrProposed(named(partition), proposal));
+            on(new LifecycleEvent.IsrProposed(partition, proposal));
         }
 
         @Override
-        public void confirmFsync(PartitionId partition, ReplicaEffect.ConfirmFsync confirmation) {
-            on(new LifecycleEvent.FsyncCovered(named(partition), confirmation));
+        public void confirmFsync(
+                TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation) {
+            on(new LifecycleEvent.FsyncCovered(partition, confirmation));
         }
 
         @Override
-        public void leaderLacksRecords(PartitionId partition, ReplicaEffect.KeepCommitted kept) {
+        public void leaderLacksRecords(
+                TopicIdPartition partition, ReplicaEffect.KeepCommitted kept) {
             engine.trace(node.id() + " p" + partition.partition() + " " + kept);
-            on(new LifecycleEvent.LeaderLacksRecords(named(partition), kept.leaderEpoch()));
-        }
-
-        private TopicPartition named(PartitionId partition) {
-            return new TopicPartition(partition.topicId(), partition.partition());
+            on(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
         }
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
 
@@ -22,7 +22,7 @@ final class SimCopies {
     private static final int DEADLINE_MS = 2_000;
     private static final int KEPT_MS = 1_000;
 
-    private record Question(int fromNode, PartitionId partition, long offset, int bytesMax) {}
+    private record Question(int fromNode, TopicIdPartition partition, long offset, int bytesMax) {}
 
     private record Answer(long atMs, CompletableFuture<ByteBuffer> bytes) {}
 
@@ -58,7 +58,7 @@ final class SimCopies {
     }
 
     CompletableFuture<ByteBuffer> read(
-            int fromNode, PartitionId partition, long offset, int bytesMax) {
+            int fromNode, TopicIdPartition partition, long offset, int bytesMax) {
         var question = new Question(fromNode, partition, offset, bytesMax);
         if (!isMending) {
             simulation.counters().readsOfOtherCopies++;

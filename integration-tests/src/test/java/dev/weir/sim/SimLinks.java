@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PushedBatches;
@@ -60,12 +60,12 @@ final class SimLinks implements ReplicaLinks {
 
     @Override
     public CompletableFuture<ByteBuffer> readCopy(
-            int fromNode, PartitionId partition, long offset, int bytesMax) {
+            int fromNode, TopicIdPartition partition, long offset, int bytesMax) {
         return copies.read(fromNode, partition, offset, bytesMax);
     }
 
     @Override
-    public void send(int toNode, Lane lane, PartitionId partition, ReplicaMessage message) {
+    public void send(int toNode, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
         if (!(message instanceof ReplicaMessage.Push push)) {
             send(toNode, lane, partition, message, message);
             return;
@@ -90,7 +90,7 @@ final class SimLinks implements ReplicaLinks {
     private void send(
             int toNode,
             Lane lane,
-            PartitionId partition,
+            TopicIdPartition partition,
             ReplicaMessage message,
             ReplicaMessage again) {
         if (node.isDying() || !node.isUp()) {
@@ -134,7 +134,8 @@ final class SimLinks implements ReplicaLinks {
                                 () -> lost(target, lane)));
     }
 
-    private void deliver(SimNode target, Lane lane, PartitionId partition, ReplicaMessage message) {
+    private void deliver(
+            SimNode target, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
         var broker = target.broker();
         if (broker != null) {
             broker.storage()

@@ -2,9 +2,9 @@
 package dev.weir.sim;
 
 import dev.weir.broker.metadata.ProducerIds;
+import dev.weir.client.TopicPartition;
 import dev.weir.client.core.BatchFailure;
 import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.PartitionId;
 import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
@@ -30,7 +30,7 @@ final class SimProducer {
     private final Simulation simulation;
     private final Engine engine;
     private final ProducerCore<Integer> core;
-    private final List<PartitionId> partitions = new ArrayList<>();
+    private final List<TopicPartition> partitions = new ArrayList<>();
     private final List<PartitionAccumulator<Integer>> accumulators = new ArrayList<>();
     private final Map<Long, ProduceStream> streams = new LinkedHashMap<>();
     private final int[] epochs;
@@ -54,7 +54,7 @@ final class SimProducer {
                         engine.pick(0, 5, 20) * 1_000_000L,
                         simulation.plan().deliveryMs() * 1_000_000L);
         for (int partition = 0; partition < partitionCount; partition++) {
-            partitions.add(new PartitionId(Simulation.TOPIC, partition));
+            partitions.add(new TopicPartition(Simulation.TOPIC, partition));
             accumulators.add(new PartitionAccumulator<>(settings));
         }
     }
@@ -191,7 +191,7 @@ final class SimProducer {
     }
 
     private void send(
-            long streamId, long requestId, PartitionId partition, ProducerBatch<Integer> batch) {
+            long streamId, long requestId, TopicPartition partition, ProducerBatch<Integer> batch) {
         var bytes = new byte[batch.bytes().remaining()];
         batch.bytes().duplicate().get(bytes);
         var requestBytes = bytes.length + 60;
@@ -307,7 +307,7 @@ final class SimProducer {
 
     /// One that is older than what was heard already says nothing.
     private void described(List<Simulation.Leader> described) {
-        var leaders = new LinkedHashMap<PartitionId, String>();
+        var leaders = new LinkedHashMap<TopicPartition, String>();
         for (int partition = 0; partition < described.size(); partition++) {
             var leader = described.get(partition);
             var isNewest = leader.epoch() >= epochs[partition];

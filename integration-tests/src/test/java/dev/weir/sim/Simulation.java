@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -177,8 +177,8 @@ final class Simulation {
         return new UUID(engine.random.nextLong(), engine.random.nextLong());
     }
 
-    PartitionId partition(int partition) {
-        return new PartitionId(topicId, partition);
+    TopicIdPartition partition(int partition) {
+        return new TopicIdPartition(topicId, partition);
     }
 
     long wallMs() {

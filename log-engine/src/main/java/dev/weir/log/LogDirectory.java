@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.checkpoint.FailedMarker;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
@@ -69,10 +70,11 @@ public final class LogDirectory implements AutoCloseable {
     private volatile Optional<Disk.Volume> volume = Optional.empty();
 
     private final ReentrantLock lock = new ReentrantLock();
-    private Map<PartitionId, Long> recoveryPoints; // guarded by lock; immutable, as in the file
-    private final Map<PartitionId, PartitionLog> open = new TreeMap<>(); // guarded by lock
+    private Map<TopicIdPartition, Long>
+            recoveryPoints; // guarded by lock; immutable, as in the file
+    private final Map<TopicIdPartition, PartitionLog> open = new TreeMap<>(); // guarded by lock
     // Logs that were closed since the last checkpoint, with their durable ends. Guarded by lock.
-    private final Map<PartitionId, Long> closedAt = new TreeMap<>();
+    private final Map<TopicIdPartition, Long> closedAt = new TreeMap<>();
 
     private LogDirectory(
             FailStopDisk failStop,
@@ -212,9 +214,9 @@ public final class LogDirectory implements AutoCloseable {
     /// The partitions that have a directory here, in order. Those that were deleted are not among
     /// them, nor those that never took a record. Which of them are strays only the metadata can
     /// say.
-    public List<PartitionId> partitions() {
+    public List<TopicIdPartition> partitions() {
         return disk.list(path).stream()
-                .map(entry -> PartitionId.ofDirectoryName(nameOf(entry)))
+                .map(entry -> TopicIdPartition.ofDirectoryName(nameOf(entry)))
                 .flatMap(Optional::stream)
                 .sorted()
                 .toList();
@@ -227,7 +229,7 @@ public final class LogDirectory implements AutoCloseable {
     /// Removes a partition: its directory is renamed and that made durable before return, its files
     /// are deleted in the background. Its log, if open, is closed by this call: no turn of it may
     /// run. Does nothing where there is no such partition.
-    public void delete(PartitionId partition) {
+    public void delete(TopicIdPartition partition) {
         lock.lock();
         try {
             closedAt.remove(partition);
@@ -254,7 +256,7 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// @param nowMs wall time
     /// @return where its files are now
-    public Path setAside(PartitionId partition, long nowMs) {
+    public Path setAside(TopicIdPartition partition, long nowMs) {
         // In this order: with a lower recovery point, recovery would delete what is still intact.
         var aside = quarantine().add(partition, nowMs, raiseRecoveryPoint(partition, 0));
         lowerRecoveryPoint(partition, 0);
@@ -269,7 +271,7 @@ public final class LogDirectory implements AutoCloseable {
     /// Makes recovery refuse a closed log that ends below an offset. Durable on return.
     ///
     /// @return the recovery point
-    long raiseRecoveryPoint(PartitionId partition, long offset) {
+    long raiseRecoveryPoint(TopicIdPartition partition, long offset) {
         lock.lock();
         try {
             if (open.containsKey(partition)) {
@@ -289,7 +291,7 @@ public final class LogDirectory implements AutoCloseable {
     /// @param highWatermark the last one known on this node
     /// @param checkCancelled called regularly; throws to end the scan
     public List<IntactLog> scanIntact(
-            PartitionId partition, long highWatermark, Runnable checkCancelled) {
+            TopicIdPartition partition, long highWatermark, Runnable checkCancelled) {
         var files = files(partition);
         long knownEnd = Math.max(highWatermark, recoveryPoint(partition));
         var logs = new ArrayList<>(List.of(IntactLog.scan(files, knownEnd, checkCancelled)));
@@ -307,7 +309,7 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// @param local from [#scanIntact]
     public LogRebuild stage(
-            PartitionId partition,
+            TopicIdPartition partition,
             SalvagePlan plan,
             List<IntactLog> local,
             LogRebuild.RemoteReader remote,
@@ -335,14 +337,14 @@ public final class LogDirectory implements AutoCloseable {
     /// again.
     ///
     /// @param nowMs wall time
-    public void install(PartitionId partition, LogRebuild rebuild, long nowMs) {
+    public void install(TopicIdPartition partition, LogRebuild rebuild, long nowMs) {
         raiseRecoveryPoint(partition, rebuild.endOffset());
         rebuild.install(files(partition), quarantine().add(partition, nowMs, 0));
         lowerRecoveryPoint(partition, rebuild.endOffset());
         quarantine().refilled(partition);
     }
 
-    private Path goneName(PartitionId partition) {
+    private Path goneName(TopicIdPartition partition) {
         return path.resolve(
                 "%s.%016x%s"
                         .formatted(
@@ -430,7 +432,7 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Returns the partitions that are about to get their first recovery point.
-    private Set<PartitionId> firstRecoveryPoints() {
+    private Set<TopicIdPartition> firstRecoveryPoints() {
         lock.lock();
         try {
             return durableEndOffsets().entrySet().stream()
@@ -442,11 +444,11 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    private boolean isFirst(Map.Entry<PartitionId, Long> point) {
+    private boolean isFirst(Map.Entry<TopicIdPartition, Long> point) {
         return point.getValue() > 0 && !recoveryPoints.containsKey(point.getKey());
     }
 
-    private Map<PartitionId, Long> durableEndOffsets() {
+    private Map<TopicIdPartition, Long> durableEndOffsets() {
         var offsets = new TreeMap<>(closedAt);
         open.forEach((partition, log) -> offsets.put(partition, log.durableEndOffset()));
         return offsets;
@@ -454,7 +456,7 @@ public final class LogDirectory implements AutoCloseable {
 
     /// A log's first flush does not wait for its epoch history. Below the recovery point, recovery
     /// needs that history to recognize a corrupt leader epoch, which no batch checksum covers.
-    private void flushEpochs(Set<PartitionId> partitions) {
+    private void flushEpochs(Set<TopicIdPartition> partitions) {
         if (partitions.size() >= MANY_LOGS && volume.isPresent()) {
             volume.orElseThrow().flush();
         } else {
@@ -463,7 +465,7 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Writes the file if any of these differs from it. 0 is the same as none.
-    private void writeRecoveryPoints(Map<PartitionId, Long> changes) {
+    private void writeRecoveryPoints(Map<TopicIdPartition, Long> changes) {
         var next = new TreeMap<>(recoveryPoints);
         changes.forEach(
                 (partition, offset) -> {
@@ -480,7 +482,7 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Offset below which a partition had been durable at the last checkpoint.
-    long recoveryPoint(PartitionId partition) {
+    long recoveryPoint(TopicIdPartition partition) {
         lock.lock();
         try {
             return recoveryPoints.getOrDefault(partition, 0L);
@@ -491,7 +493,7 @@ public final class LogDirectory implements AutoCloseable {
 
     /// Makes sure, durably, that the recovery point is not above an offset. The log must have
     /// lowered its durable end before, so that no checkpoint raises it again.
-    void lowerRecoveryPoint(PartitionId partition, long offset) {
+    void lowerRecoveryPoint(TopicIdPartition partition, long offset) {
         lock.lock();
         try {
             if (recoveryPoints.getOrDefault(partition, 0L) > offset) {
@@ -543,7 +545,7 @@ public final class LogDirectory implements AutoCloseable {
                 tickets.stream().map(LogFlush.class::cast).toList(), volume.orElseThrow());
     }
 
-    PartitionFiles files(PartitionId partition) {
+    PartitionFiles files(TopicIdPartition partition) {
         return new PartitionFiles(
                 context, path.resolve(partition.directoryName()), partition, directoryId, nonces);
     }

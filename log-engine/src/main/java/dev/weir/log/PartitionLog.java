@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionRun;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
@@ -43,7 +44,7 @@ public final class PartitionLog implements AutoCloseable {
 
     private RecoveryReport recovery;
     private final LogDirectory directory;
-    private final PartitionId partition;
+    private final TopicIdPartition partition;
     private final Path path;
     private final LogLifecycle lifecycle;
     private final LogStartState startState;
@@ -54,7 +55,10 @@ public final class PartitionLog implements AutoCloseable {
     private final WriteMeter writes = new WriteMeter();
 
     private PartitionLog(
-            LogDirectory directory, PartitionId partition, LogOpening opening, LogConfig config) {
+            LogDirectory directory,
+            TopicIdPartition partition,
+            LogOpening opening,
+            LogConfig config) {
         this.recovery = opening.report();
         var files = opening.files();
         this.directory = directory;
@@ -77,14 +81,14 @@ public final class PartitionLog implements AutoCloseable {
     /// @throws LogException.CorruptLogException if bytes that had been durable are damaged: nothing
     ///   was changed then, and only an operator's word may give anything up
     public static PartitionLog open(
-            LogDirectory directory, PartitionId partition, LogConfig config, long nowMs) {
+            LogDirectory directory, TopicIdPartition partition, LogConfig config, long nowMs) {
         return open(directory, partition, config, RecoveryMode.KEEP_ALL, nowMs);
     }
 
     /// Opens with a given answer to damage.
     public static PartitionLog open(
             LogDirectory directory,
-            PartitionId partition,
+            TopicIdPartition partition,
             LogConfig config,
             RecoveryMode mode,
             long nowMs) {
@@ -108,7 +112,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Which partition this is. *Any thread.*
-    public PartitionId partition() {
+    public TopicIdPartition partition() {
         return partition;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogLifecycle.PendingOperation;
 import dev.weir.log.compaction.CompactionFile;
 import dev.weir.log.compaction.CompactionRun;
@@ -52,7 +53,7 @@ final class SegmentedLog {
     static final int SMALL_SEGMENT_BYTES = 16 << 10;
 
     private final LogDirectory directory;
-    private final PartitionId partition;
+    private final TopicIdPartition partition;
     private final PartitionFiles files;
     private final LogLifecycle lifecycle;
     private final LogStartState start;
@@ -84,7 +85,7 @@ final class SegmentedLog {
 
     SegmentedLog(
             LogDirectory directory,
-            PartitionId partition,
+            TopicIdPartition partition,
             LogOpening opening,
             LogConfig config,
             LogLifecycle lifecycle,

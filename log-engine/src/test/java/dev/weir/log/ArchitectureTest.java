@@ -26,6 +26,7 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
+                        "dev.weir.common",
                         "dev.weir.log..",
                         "dev.weir.record..",
                         "java..",
@@ -114,10 +115,11 @@ class ArchitectureTest {
     }
 
     private static void onlyKnows(String one, String... others) {
-        var allowed = new String[others.length + 2];
+        var allowed = new String[others.length + 3];
         allowed[0] = one;
         allowed[1] = VALUES;
-        System.arraycopy(others, 0, allowed, 2, others.length);
+        allowed[2] = "dev.weir.common";
+        System.arraycopy(others, 0, allowed, 3, others.length);
         classes()
                 .that()
                 .resideInAPackage(one)

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.compaction.Compaction;
 import dev.weir.log.disk.Disk;
@@ -24,7 +25,7 @@ import java.util.UUID;
 final class CrashScript {
 
     static final Path DIRECTORY = Path.of("/data");
-    static final PartitionId PARTITION = new PartitionId(new UUID(7, 7), 3);
+    static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(7, 7), 3);
     static final UUID DIRECTORY_ID = new UUID(8, 8);
     static final long NOW_MS = NumberedRecords.TIMESTAMP_MS;
 

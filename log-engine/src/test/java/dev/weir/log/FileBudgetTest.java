@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
@@ -75,7 +76,7 @@ class FileBudgetTest {
     private static List<PartitionLog> logs(LogDirectory directory) {
         var logs = new ArrayList<PartitionLog>();
         for (var i = 0; i < LOGS; i++) {
-            var id = new PartitionId(new UUID(1, 2), i);
+            var id = new TopicIdPartition(new UUID(1, 2), i);
             logs.add(PartitionLog.open(directory, id, LogFixture.SMALL, 0));
         }
         return logs;

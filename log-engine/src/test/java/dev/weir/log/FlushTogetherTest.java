@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.Fault;
@@ -31,7 +32,7 @@ class FlushTogetherTest {
 
     private static List<PartitionLog> open(LogDirectory directory, int from, int count) {
         return IntStream.range(from, from + count)
-                .mapToObj(i -> new PartitionId(new UUID(1, 2), i))
+                .mapToObj(i -> new TopicIdPartition(new UUID(1, 2), i))
                 .map(id -> PartitionLog.open(directory, id, LogFixture.SMALL, 0))
                 .toList();
     }

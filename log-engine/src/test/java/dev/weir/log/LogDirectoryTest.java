@@ -7,6 +7,7 @@ import static dev.weir.log.LogFixture.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.recovery.SetAsideLogs;
 import dev.weir.log.segment.SegmentFileName;
 import dev.weir.log.sim.CrashPolicy;
@@ -33,8 +34,8 @@ class LogDirectoryTest {
         fixture = LogFixture.formatted(disk, DATA);
     }
 
-    private static PartitionId partition(int number) {
-        return new PartitionId(PARTITION.topicId(), number);
+    private static TopicIdPartition partition(int number) {
+        return new TopicIdPartition(PARTITION.topicId(), number);
     }
 
     private static PartitionLog open(LogDirectory directory, int number) {
@@ -217,10 +218,10 @@ class LogDirectoryTest {
 
     @Test
     void namesPartitionsByTopicIdOnly() {
-        var id = new PartitionId(new UUID(1, 2), 3);
+        var id = new TopicIdPartition(new UUID(1, 2), 3);
 
         assertThat(id.directoryName()).isEqualTo("00000000-0000-0001-0000-000000000002-3");
-        assertThat(PartitionId.ofDirectoryName(id.directoryName())).contains(id);
+        assertThat(TopicIdPartition.ofDirectoryName(id.directoryName())).contains(id);
         for (var name :
                 new String[] {
                     "",
@@ -232,7 +233,7 @@ class LogDirectoryTest {
                     id.topicId() + "-99999999999",
                     "../" + id.directoryName()
                 }) {
-            assertThat(PartitionId.ofDirectoryName(name)).as(name).isEmpty();
+            assertThat(TopicIdPartition.ofDirectoryName(name)).as(name).isEmpty();
         }
     }
 

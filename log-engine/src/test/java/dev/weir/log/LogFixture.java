@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.record.Compression;
@@ -20,7 +21,7 @@ import java.util.concurrent.Executor;
 public final class LogFixture {
 
     static final UUID DIRECTORY_ID = new UUID(7, 7);
-    public static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 3);
+    public static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 2), 3);
     public static final LogConfig SMALL = new LogConfig(2_000, 1_000_000, 200);
     static final LogDirectoryConfig BUDGETS =
             new LogDirectoryConfig(1 << 20, 100, 1 << 20, 100, 512, 4096);

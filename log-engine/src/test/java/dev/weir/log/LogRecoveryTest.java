@@ -6,6 +6,7 @@ import static dev.weir.log.LogFixture.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
@@ -264,7 +265,7 @@ class LogRecoveryTest {
     @Test
     void refusesTheSidecarOfAnotherPartition() {
         appendRecords(5);
-        var other = new PartitionId(new UUID(8, 8), 0);
+        var other = new TopicIdPartition(new UUID(8, 8), 0);
         try (var strange = PartitionLog.open(directory, other, LogFixture.SMALL, 0)) {
             strange.append(batch("zz", 1), 1, 0);
         }

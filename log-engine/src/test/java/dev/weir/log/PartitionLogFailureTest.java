@@ -7,6 +7,7 @@ import static dev.weir.log.LogFixture.flush;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.FailedMarker;
 import dev.weir.log.segment.SegmentFileName;
 import dev.weir.log.segment.SegmentInfo;
@@ -225,7 +226,7 @@ class PartitionLogFailureTest {
         var other =
                 PartitionLog.open(
                         directory,
-                        new PartitionId(LogFixture.PARTITION.topicId(), 9),
+                        new TopicIdPartition(LogFixture.PARTITION.topicId(), 9),
                         LogFixture.SMALL,
                         0);
         other.append(batch("b", 1), 0, 0);

@@ -199,13 +199,14 @@ class ArchitectureTest {
     }
 
     private static void onlyKnows(String one, String... others) {
-        var allowed = new String[others.length + 5];
+        var allowed = new String[others.length + 6];
         allowed[0] = one;
         allowed[1] = "java.lang..";
         allowed[2] = "java.util..";
         allowed[3] = "org.jspecify.annotations";
         allowed[4] = NAMES;
-        System.arraycopy(others, 0, allowed, 5, others.length);
+        allowed[5] = "dev.weir.common";
+        System.arraycopy(others, 0, allowed, 6, others.length);
         classes()
                 .that()
                 .resideInAPackage(one)

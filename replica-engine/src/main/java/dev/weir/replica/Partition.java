@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.core.OffsetContent;
@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 public interface Partition {
 
     /// Which partition this is.
-    PartitionId id();
+    TopicIdPartition id();
 
     /// Appends a batch and answers under its acks rule. The batch is checked, CRC included, on the
     /// calling thread before anything is queued; a full queue answers `Overloaded`.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import java.util.Optional;
 /// @param isFull whether records were refused just now for want of room
 /// @param isDamaged whether some of what it stored is known not to be what was written
 public record PartitionStatus(
-        PartitionId id,
+        TopicIdPartition id,
         int leaderId,
         int leaderEpoch,
         int partitionEpoch,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
 
@@ -22,7 +22,7 @@ public interface ReplicaLinks {
     ///
     /// @param message bytes that it carries are the link's from now on: it releases them once,
     ///   whether they were sent or not
-    void send(int toNode, Lane lane, PartitionId partition, ReplicaMessage message);
+    void send(int toNode, Lane lane, TopicIdPartition partition, ReplicaMessage message);
 
     /// Whether pushes may go out on a lane now.
     ///
@@ -35,7 +35,7 @@ public interface ReplicaLinks {
     /// @param bytesMax most bytes, except for the first batch
     /// @return fails if that node does not give them out
     default CompletableFuture<ByteBuffer> readCopy(
-            int fromNode, PartitionId partition, long offset, int bytesMax) {
+            int fromNode, TopicIdPartition partition, long offset, int bytesMax) {
         return CompletableFuture.failedFuture(
                 new IllegalStateException("no way to node " + fromNode));
     }
@@ -45,7 +45,7 @@ public interface ReplicaLinks {
             new ReplicaLinks() {
                 @Override
                 public void send(
-                        int toNode, Lane lane, PartitionId partition, ReplicaMessage message) {
+                        int toNode, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
                     if (message instanceof ReplicaMessage.Push push) {
                         push.batches().release();
                     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaEffect;
 
 /// The way from this node's replicas to the controller. Answers come through
@@ -12,27 +12,28 @@ import dev.weir.replica.core.ReplicaEffect;
 public interface ReplicaRequests {
 
     /// Proposes an in-sync set (AlterPartition). A retry repeats the same bytes.
-    void proposeIsr(PartitionId partition, ReplicaEffect.ProposeIsr proposal);
+    void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal);
 
     /// Reports that all members hold durably what a change to `fsync` found. The image answers.
-    void confirmFsync(PartitionId partition, ReplicaEffect.ConfirmFsync confirmation);
+    void confirmFsync(TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation);
 
     /// Reports that a partition's leader lacks committed records that the replica here has. The
     /// image answers, with another leader.
-    void leaderLacksRecords(PartitionId partition, ReplicaEffect.KeepCommitted kept);
+    void leaderLacksRecords(TopicIdPartition partition, ReplicaEffect.KeepCommitted kept);
 
     /// Loses everything.
     ReplicaRequests NONE =
             new ReplicaRequests() {
                 @Override
-                public void proposeIsr(PartitionId partition, ReplicaEffect.ProposeIsr proposal) {}
+                public void proposeIsr(
+                        TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal) {}
 
                 @Override
                 public void confirmFsync(
-                        PartitionId partition, ReplicaEffect.ConfirmFsync confirmation) {}
+                        TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation) {}
 
                 @Override
                 public void leaderLacksRecords(
-                        PartitionId partition, ReplicaEffect.KeepCommitted kept) {}
+                        TopicIdPartition partition, ReplicaEffect.KeepCommitted kept) {}
             };
 }

@@ -26,6 +26,7 @@ class ArchitectureTest {
                 .resideInAnyPackage(
                         "dev.weir.replica..",
                         "dev.weir.turns",
+                        "dev.weir.common",
                         "dev.weir.log..",
                         "dev.weir.record..",
                         "java..",
@@ -57,6 +58,7 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.weir.replica..core",
+                        "dev.weir.common",
                         "dev.weir.log.epoch",
                         "dev.weir.log.producer",
                         "java.lang..",

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.benchmarks.append;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.Retention;
@@ -165,7 +165,7 @@ final class AppendCell {
     private static PartitionLog log(LogDirectory directory, int partition, Way way) {
         return PartitionLog.open(
                 directory,
-                new PartitionId(new UUID(1, 2), partition),
+                new TopicIdPartition(new UUID(1, 2), partition),
                 new LogConfig(
                         SEGMENT_BYTES,
                         TimeUnit.DAYS.toMillis(7),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -47,7 +47,7 @@ public record Leaders(NodeView node, PartitionRegistry partitions) {
     public long logStartOffset(TopicImage topic, int partition) {
 
         return partitions
-                .find(new PartitionId(topic.topicId(), partition))
+                .find(new TopicIdPartition(topic.topicId(), partition))
                 .map(replica -> replica.status().logStartOffset())
                 .orElse(-1L);
     }

@@ -11,6 +11,7 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.broker.security.TopicKey;
+import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.LogSummary;
 import dev.weir.log.salvage.OffsetRange;
@@ -23,7 +24,6 @@ import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -100,7 +100,7 @@ class SalvageServiceTest {
                         0,
                         0,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         return ClusterImage.EMPTY.with(
                 List.of(
                         new BrokerRegistered(registration),

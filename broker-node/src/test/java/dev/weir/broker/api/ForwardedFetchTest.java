@@ -21,7 +21,7 @@ import dev.weir.broker.routing.ReadBounds;
 import dev.weir.broker.routing.ReadStart;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuestion;
@@ -57,7 +57,7 @@ class ForwardedFetchTest {
     private static final int SELF = 9;
     private static final long PATIENCE_S = 20;
 
-    private final PartitionId partition = new PartitionId(UUID.randomUUID(), 0);
+    private final TopicIdPartition partition = new TopicIdPartition(UUID.randomUUID(), 0);
     private final Leader one = new Leader();
     private final Leader two = new Leader();
     private final Map<Integer, Channel> peers = new HashMap<>();

@@ -37,8 +37,8 @@ import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -219,7 +219,7 @@ class ForwardedJoinTest {
                         4,
                         0,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         return ClusterImage.EMPTY.with(
                 List.of(
                         new TopicCreated(new UUID(1, 1), "t"),

@@ -22,10 +22,10 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.log.PartitionId;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -60,7 +60,7 @@ class ForwardedProduceTest {
     private static final int SELF = 9;
     private static final long PATIENCE_S = 20;
 
-    private final PartitionId partition = new PartitionId(UUID.randomUUID(), 0);
+    private final TopicIdPartition partition = new TopicIdPartition(UUID.randomUUID(), 0);
     private final FakeLeader one = new FakeLeader();
     private final FakeLeader two = new FakeLeader();
     private final Map<Integer, Channel> peers = new HashMap<>();
@@ -145,7 +145,7 @@ class ForwardedProduceTest {
                         0,
                         0,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         return ClusterImage.EMPTY
                 .with(
                         List.of(

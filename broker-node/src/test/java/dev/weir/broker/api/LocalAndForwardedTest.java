@@ -17,9 +17,9 @@ import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.log.PartitionId;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -64,7 +64,7 @@ class LocalAndForwardedTest {
     private static final int OTHER = 1;
     private static final long PATIENCE_S = 20;
 
-    private final PartitionId partition = new PartitionId(UUID.randomUUID(), 0);
+    private final TopicIdPartition partition = new TopicIdPartition(UUID.randomUUID(), 0);
     private final FakeLeader other = new FakeLeader();
     private final FakeReplica replica = new FakeReplica();
     private final LinkedBlockingQueue<String> answers = new LinkedBlockingQueue<>();
@@ -100,7 +100,7 @@ class LocalAndForwardedTest {
         }
 
         @Override
-        public PartitionId id() {
+        public TopicIdPartition id() {
             return partition;
         }
 
@@ -152,7 +152,7 @@ class LocalAndForwardedTest {
     private final class OnePartition implements PartitionRegistry {
 
         @Override
-        public Optional<Partition> find(PartitionId id) {
+        public Optional<Partition> find(TopicIdPartition id) {
             return Optional.of(replica);
         }
 
@@ -205,7 +205,7 @@ class LocalAndForwardedTest {
                         epoch,
                         epoch,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         return ClusterImage.EMPTY.with(
                 List.of(
                         new TopicCreated(partition.topicId(), "t"),

@@ -33,8 +33,8 @@ import dev.weir.broker.routing.Forwarding;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -176,7 +176,7 @@ class UnheardLeaderTest {
                         0,
                         0,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         var groups = new UUID(1, 2);
         return ClusterImage.EMPTY.with(
                 List.of(

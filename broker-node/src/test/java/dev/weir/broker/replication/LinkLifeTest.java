@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.rpc.ErrorInfo;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
@@ -114,7 +114,7 @@ class LinkLifeTest {
     @Test
     void bothSidesAreToldOfAStreamThatEndsAndOnlyThePartitionsThatUsedIt() {
         var addresses = TestPeer.addresses();
-        var other = new PartitionId(UUID.randomUUID(), 0);
+        var other = new TopicIdPartition(UUID.randomUUID(), 0);
         try (var leader = TestPeer.start(LEADER, addresses)) {
             try (var follower = TestPeer.start(FOLLOWER, addresses)) {
                 follower.connect(leader, Lane.IN_SYNC);

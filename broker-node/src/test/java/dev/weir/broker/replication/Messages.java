@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Messages as replicas send them.
 final class Messages {
 
-    static final PartitionId PARTITION = new PartitionId(new UUID(3, -4), 5);
+    static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(3, -4), 5);
     static final SessionId SESSION = new SessionId(new UUID(-7, 8), 9);
 
     private Messages() {}

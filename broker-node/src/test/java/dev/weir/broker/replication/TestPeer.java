@@ -8,7 +8,7 @@ import dev.weir.broker.metrics.LinkMeters;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.name.Endpoint;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
@@ -34,9 +34,9 @@ final class TestPeer implements ReplicaInbox, LinkMeters, AutoCloseable {
     static final UUID CLUSTER = new UUID(1, 1);
     static final long LANE_BYTES = 2 << 20;
 
-    record Received(int from, Lane lane, PartitionId partition, ReplicaMessage message) {}
+    record Received(int from, Lane lane, TopicIdPartition partition, ReplicaMessage message) {}
 
-    record Broken(int node, Lane lane, PartitionId partition) {}
+    record Broken(int node, Lane lane, TopicIdPartition partition) {}
 
     final ConcurrentLinkedQueue<Received> received = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Broken> broken = new ConcurrentLinkedQueue<>();
@@ -151,20 +151,21 @@ final class TestPeer implements ReplicaInbox, LinkMeters, AutoCloseable {
     }
 
     @Override
-    public void receive(int fromNode, Lane lane, PartitionId partition, ReplicaMessage message) {
+    public void receive(
+            int fromNode, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
         var one = new Received(fromNode, lane, partition, message);
         received.add(one);
         handler.accept(one);
     }
 
     @Override
-    public void linkBroken(int node, Lane lane, PartitionId partition) {
+    public void linkBroken(int node, Lane lane, TopicIdPartition partition) {
         broken.add(new Broken(node, lane, partition));
         onBroken.run();
     }
 
     @Override
-    public void slowTransfer(int node, Lane lane, PartitionId partition) {
+    public void slowTransfer(int node, Lane lane, TopicIdPartition partition) {
         slowTransfers.incrementAndGet();
     }
 

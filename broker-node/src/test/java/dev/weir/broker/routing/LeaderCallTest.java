@@ -11,7 +11,7 @@ import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.turns.StreamTimers;
 
@@ -83,7 +83,7 @@ class LeaderCallTest {
         var subject =
                 new LeaderCall.Subject(
                         Principal.ANONYMOUS,
-                        new PartitionId(new UUID(1, 1), 0),
+                        new TopicIdPartition(new UUID(1, 1), 0),
                         new PartitionErrors("t", 0, OptionalInt.empty()),
                         StreamTimers.nowMs() + deadlineMs);
         new LeaderCall<>(forwarding, new NoPartitions(), subject, new Question()).start();

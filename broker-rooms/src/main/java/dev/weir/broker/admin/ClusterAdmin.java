@@ -8,13 +8,13 @@ import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.CommandResult.Elected;
 import dev.weir.metadata.controller.core.CommandResult.VotersNow;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.Collection;
@@ -94,21 +94,21 @@ public final class ClusterAdmin {
         return elect(partitions, kind, new TreeSet<>(), 0, caller);
     }
 
-    private SortedSet<TopicPartition> known(Collection<PartitionKey> wanted, Caller caller) {
+    private SortedSet<TopicIdPartition> known(Collection<PartitionKey> wanted, Caller caller) {
         var image = metadata.image();
-        var partitions = new TreeSet<TopicPartition>();
+        var partitions = new TreeSet<TopicIdPartition>();
         for (var each : wanted) {
             var topic = access.topic(image, each.topic(), caller, Operation.ALTER);
-            partitions.add(new TopicPartition(topic.topicId(), each.number()));
+            partitions.add(new TopicIdPartition(topic.topicId(), each.number()));
         }
         return partitions;
     }
 
-    private SortedSet<TopicPartition> all() {
-        var partitions = new TreeSet<TopicPartition>();
+    private SortedSet<TopicIdPartition> all() {
+        var partitions = new TreeSet<TopicIdPartition>();
         for (var topic : metadata.image().topics().all()) {
             for (var i = 0; i < topic.partitions().size(); i++) {
-                partitions.add(new TopicPartition(topic.topicId(), i));
+                partitions.add(new TopicIdPartition(topic.topicId(), i));
             }
         }
         return partitions;
@@ -116,9 +116,9 @@ public final class ClusterAdmin {
 
     /// A batch holds so many elections: what is left over is asked for again.
     private CompletionStage<Changed<Elected>> elect(
-            SortedSet<TopicPartition> partitions,
+            SortedSet<TopicIdPartition> partitions,
             ElectionKind kind,
-            SortedSet<TopicPartition> elected,
+            SortedSet<TopicIdPartition> elected,
             int round,
             Caller caller) {
         return changes.submit(

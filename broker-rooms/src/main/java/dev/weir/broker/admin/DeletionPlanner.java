@@ -3,8 +3,8 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.TopicSettings;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.metadata.name.ConfigScope;
@@ -49,11 +49,11 @@ record DeletionPlanner(
             var becomes = logConfig(after, topicId);
             names.put(topicId, topic.name());
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                RetentionQuery.of(new PartitionId(topicId, partition), was, becomes)
+                RetentionQuery.of(new TopicIdPartition(topicId, partition), was, becomes)
                         .ifPresent(queries::add);
             }
         }
-        var estimates = new ConcurrentHashMap<PartitionId, DeletionEstimate>();
+        var estimates = new ConcurrentHashMap<TopicIdPartition, DeletionEstimate>();
         return collect(queries, estimates, StreamTimers.nowMs() + timeoutMs)
                 .completeOnTimeout(true, timeoutMs, TimeUnit.MILLISECONDS)
                 .thenApply(
@@ -85,7 +85,7 @@ record DeletionPlanner(
     /// passes.
     private CompletableFuture<Boolean> collect(
             List<RetentionQuery> queries,
-            Map<PartitionId, DeletionEstimate> estimates,
+            Map<TopicIdPartition, DeletionEstimate> estimates,
             long deadlineMs) {
         var image = metadata.image();
         var byLeader = new TreeMap<Integer, List<RetentionQuery>>();
@@ -132,7 +132,7 @@ record DeletionPlanner(
                                                                         deadlineMs)));
     }
 
-    private static OptionalInt leader(ClusterImage image, PartitionId id) {
+    private static OptionalInt leader(ClusterImage image, TopicIdPartition id) {
         return image.topics()
                 .topic(id.topicId())
                 .map(topic -> topic.partitions().get(id.partition()).leader())

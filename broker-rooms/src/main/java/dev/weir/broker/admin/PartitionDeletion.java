@@ -10,10 +10,9 @@ import dev.weir.broker.routing.LeaderOffsets;
 import dev.weir.broker.routing.ReadStart;
 import dev.weir.broker.routing.core.LeaderSearch;
 import dev.weir.broker.security.Principal;
-import dev.weir.log.PartitionId;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuestion;
 import dev.weir.turns.StreamTimers;
@@ -47,7 +46,7 @@ final class PartitionDeletion {
     private final ReadStart before;
 
     /// What is to go, once the leader was asked.
-    private DeletedRecords wanted = DeletedRecords.NONE;
+    private DeletionBoundary wanted = DeletionBoundary.NONE;
 
     /// Set when nothing is left to do.
     private @Nullable DeletionOutcome outcome;
@@ -92,8 +91,8 @@ final class PartitionDeletion {
                         + ")");
     }
 
-    TopicPartition id() {
-        return new TopicPartition(place.topic.topicId(), place.partition);
+    TopicIdPartition id() {
+        return new TopicIdPartition(place.topic.topicId(), place.partition);
     }
 
     /// Whether something is left to do.
@@ -111,7 +110,7 @@ final class PartitionDeletion {
         return outcome;
     }
 
-    DeletedRecords wanted() {
+    DeletionBoundary wanted() {
         return wanted;
     }
 
@@ -144,7 +143,7 @@ final class PartitionDeletion {
         } else if (end <= answer.logStartOffset()) {
             deleted(answer.logStartOffset());
         } else {
-            wanted = new DeletedRecords(end, answer.leaderEpoch());
+            wanted = new DeletionBoundary(end, answer.leaderEpoch());
         }
     }
 
@@ -185,7 +184,7 @@ final class PartitionDeletion {
     /// What is committed is answered as such: the next leader obeys it.
     private void unheard(String why) {
         LOG.atWarn()
-                .addKeyValue("partition", id())
+                .addKeyValue("partition", place.topic.topicId() + "/" + place.partition)
                 .addKeyValue("cause", why)
                 .log("Deleted records may be read for a moment longer");
         deleted(wanted.endOffset());
@@ -207,10 +206,9 @@ final class PartitionDeletion {
         var state = metadata.image().topics().partition(id());
         var epoch =
                 state.isPresent() ? OptionalInt.of(state.get().leaderEpoch()) : OptionalInt.empty();
-        var partition = new PartitionId(place.topic.topicId(), place.partition);
         leaders.ask(
                 question,
-                new LeaderCall.Subject(place.principal, partition, errors(epoch), place.deadlineMs),
+                new LeaderCall.Subject(place.principal, id(), errors(epoch), place.deadlineMs),
                 onAnswer,
                 onRefused);
     }

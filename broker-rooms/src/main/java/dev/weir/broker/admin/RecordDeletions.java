@@ -14,10 +14,10 @@ import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.turns.StreamTimers;
 
 import java.util.HashSet;
@@ -67,7 +67,7 @@ public final class RecordDeletions {
         long nowMs = StreamTimers.nowMs();
         long deadlineMs = nowMs + caller.timeLeftMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
         var all = wanted.stream().map(each -> deletion(each, caller, deadlineMs)).toList();
-        var named = new HashSet<TopicPartition>();
+        var named = new HashSet<TopicIdPartition>();
         for (var one : all) {
             if (!named.add(one.id())) {
                 throw new ApiException(
@@ -118,7 +118,7 @@ public final class RecordDeletions {
         if (all.isEmpty()) {
             return CompletableFuture.completedStage(null);
         }
-        var wanted = new TreeMap<TopicPartition, DeletedRecords>();
+        var wanted = new TreeMap<TopicIdPartition, DeletionBoundary>();
         all.forEach(one -> wanted.put(one.id(), one.wanted()));
         return changes.submit(
                         new ControllerCommand.DeleteRecords(wanted),

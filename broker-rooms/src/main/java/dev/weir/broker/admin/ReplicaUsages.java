@@ -7,7 +7,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -102,7 +102,7 @@ public record ReplicaUsages(
     private CompletableFuture<List<Replica>> here(TopicImage topic) {
         var found = new TreeMap<Integer, CompletableFuture<Optional<Partition.Usage>>>();
         for (var number = 0; number < topic.partitions().size(); number++) {
-            var partition = partitions.find(new PartitionId(topic.topicId(), number));
+            var partition = partitions.find(new TopicIdPartition(topic.topicId(), number));
             if (partition.isPresent()) {
                 found.put(number, partition.get().usage());
             }

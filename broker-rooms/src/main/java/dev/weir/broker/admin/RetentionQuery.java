@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.Retention;
 
 import java.util.Optional;
@@ -11,10 +11,11 @@ import java.util.Optional;
 ///
 /// @param retention the limits that become stricter; the others are unlimited
 /// @param compacts whether records become subject to compaction that were not before
-public record RetentionQuery(PartitionId partition, Retention retention, boolean compacts) {
+public record RetentionQuery(TopicIdPartition partition, Retention retention, boolean compacts) {
 
     /// Returns the query for a change of settings, or empty if they become no stricter.
-    static Optional<RetentionQuery> of(PartitionId partition, LogConfig before, LogConfig after) {
+    static Optional<RetentionQuery> of(
+            TopicIdPartition partition, LogConfig before, LogConfig after) {
         var retention =
                 new Retention(
                         ifStricter(before.retention().ageMs(), after.retention().ageMs()),

@@ -9,12 +9,11 @@ import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.BrokerState;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
 
@@ -46,7 +45,7 @@ public final class SalvageService {
     public interface Replicas {
 
         /// Returns the replica on a node, whose steps fail if the node does not respond.
-        ReplicaSalvage on(int nodeId, PartitionId partition, Caller caller);
+        ReplicaSalvage on(int nodeId, TopicIdPartition partition, Caller caller);
     }
 
     /// The result or preview of a salvage.
@@ -90,7 +89,7 @@ public final class SalvageService {
         if (state.leader().isPresent()) {
             throw failure(name, "it has a leader, from which its replicas are refilled");
         }
-        var id = new PartitionId(topic.topicId(), key.number());
+        var id = new TopicIdPartition(topic.topicId(), key.number());
         IntFunction<ReplicaSalvage> nodes = node -> replicas.on(node, id, caller);
         var scans = new TreeMap<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>>();
         for (int node : state.replicas()) {
@@ -183,8 +182,8 @@ public final class SalvageService {
     }
 
     private CompletionStage<Changed<CommandResult.Elected>> elect(
-            PartitionId id, int leader, Caller caller) {
-        var partitions = new TreeSet<>(List.of(new TopicPartition(id.topicId(), id.partition())));
+            TopicIdPartition id, int leader, Caller caller) {
+        var partitions = new TreeSet<>(List.of(id));
         return changes.submit(
                 new ControllerCommand.ElectLeaders(
                         partitions, ControllerCommand.ElectionKind.UNCLEAN, OptionalInt.of(leader)),
@@ -195,12 +194,11 @@ public final class SalvageService {
     /// The election changes nothing if the partition already has a leader. That may be the rebuilt
     /// replica, which the controller can elect as soon as its log is open.
     private void requireLeader(
-            String name, PartitionId id, int node, CommandResult.Elected elected) {
-        var partition = new TopicPartition(id.topicId(), id.partition());
-        if (!elected.changed().contains(partition)
+            String name, TopicIdPartition id, int node, CommandResult.Elected elected) {
+        if (!elected.changed().contains(id)
                 && metadata.image()
                         .topics()
-                        .partition(partition)
+                        .partition(id)
                         .filter(state -> state.isLedBy(node))
                         .isEmpty()) {
             throw failure(

@@ -6,7 +6,7 @@ import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.routing.LeaderRefusals;
 import dev.weir.broker.routing.ReadStart;
 import dev.weir.broker.routing.core.LeaderSearch;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.Partition;
@@ -41,7 +41,7 @@ public final class FetchSubscription {
     /// What is read.
     ///
     /// @param topic its name, for messages
-    public record Place(String topic, PartitionId partition) {}
+    public record Place(String topic, TopicIdPartition partition) {}
 
     /// From which replica the reader wants it.
     ///
@@ -79,7 +79,7 @@ public final class FetchSubscription {
         return place.topic;
     }
 
-    public PartitionId partition() {
+    public TopicIdPartition partition() {
         return place.partition;
     }
 

@@ -12,7 +12,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.Principal;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
 import java.util.Comparator;
@@ -147,13 +147,13 @@ public final class GroupAdmin {
             Collection<PartitionKey> removed,
             Caller caller) {
         require(group, caller, Operation.ALTER);
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         for (var each : wanted) {
             var partition = partition(each.partition, caller);
             GroupErrors.requireOffset(each.offset);
             offsets.put(partition, each.offset);
         }
-        var forgotten = new TreeSet<TopicPartition>();
+        var forgotten = new TreeSet<TopicIdPartition>();
         removed.forEach(each -> forgotten.add(partition(each, caller)));
         return calls.ask(
                 caller,
@@ -164,9 +164,10 @@ public final class GroupAdmin {
                         remote.setOffsets(group, offsets, forgotten)));
     }
 
-    private TopicPartition partition(PartitionKey key, Caller caller) {
+    private TopicIdPartition partition(PartitionKey key, Caller caller) {
         var topic = router.topic(key.topic(), caller, Operation.READ);
-        return new TopicPartition(topic.topicId(), PartitionRouter.partition(topic, key.number()));
+        return new TopicIdPartition(
+                topic.topicId(), PartitionRouter.partition(topic, key.number()));
     }
 
     private void require(String group, Caller caller, Operation operation) {

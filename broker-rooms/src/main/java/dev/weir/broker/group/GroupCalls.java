@@ -12,7 +12,7 @@ import dev.weir.broker.routing.LeaderCall;
 import dev.weir.broker.routing.LeaderQuestion;
 import dev.weir.broker.routing.Remote;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.turns.StreamTimers;
 
@@ -65,7 +65,7 @@ public record GroupCalls(GroupRoutes routes, PartitionRegistry partitions) {
     private <A> CompletionStage<A> ask(
             Caller caller,
             Question<A> question,
-            Function<String, CompletableFuture<PartitionId>> route,
+            Function<String, CompletableFuture<TopicIdPartition>> route,
             long mostMs) {
         var answered = new CompletableFuture<A>();
         if (caller.isForwarded()) {
@@ -97,7 +97,7 @@ public record GroupCalls(GroupRoutes routes, PartitionRegistry partitions) {
                         });
     }
 
-    private static PartitionErrors errors(PartitionId partition) {
+    private static PartitionErrors errors(TopicIdPartition partition) {
         return new PartitionErrors(GroupTopic.NAME, partition.partition(), OptionalInt.empty());
     }
 

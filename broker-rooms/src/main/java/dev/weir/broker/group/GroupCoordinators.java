@@ -8,7 +8,7 @@ import dev.weir.broker.group.core.GroupShard;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupTime;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.timing.PauseDetector;
@@ -174,13 +174,13 @@ public final class GroupCoordinators implements AutoCloseable {
                 .ifPresent(
                         topic -> {
                             for (int i = 0; i < topic.partitions().size(); i++) {
-                                lead(new PartitionId(topic.topicId(), i), image);
+                                lead(new TopicIdPartition(topic.topicId(), i), image);
                             }
                         });
         shards.values().forEach(shard -> shard.follow(image));
     }
 
-    private void lead(PartitionId id, ClusterImage image) {
+    private void lead(TopicIdPartition id, ClusterImage image) {
         var state =
                 image.topics().topic(id.topicId()).orElseThrow().partitions().get(id.partition());
         var shard = shards.get(id.partition());

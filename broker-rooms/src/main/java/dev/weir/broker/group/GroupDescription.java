@@ -6,7 +6,7 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.GroupSummary;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.LogBounds;
 
@@ -62,10 +62,10 @@ public record GroupDescription(
             Optional<LogBounds> bounds) {
 
         /// Which partition it is; empty if its topic is gone.
-        Optional<PartitionId> id(ClusterImage image) {
+        Optional<TopicIdPartition> id(ClusterImage image) {
             return image.topics()
                     .topic(topic)
-                    .map(found -> new PartitionId(found.topicId(), partition));
+                    .map(found -> new TopicIdPartition(found.topicId(), partition));
         }
 
         private Progress within(@Nullable LogBounds known) {
@@ -133,7 +133,7 @@ public record GroupDescription(
     ///
     /// @param image finds the partitions by their topics' names
     /// @param bounds as far as their leaders told
-    public GroupDescription within(ClusterImage image, Map<PartitionId, LogBounds> bounds) {
+    public GroupDescription within(ClusterImage image, Map<TopicIdPartition, LogBounds> bounds) {
         return new GroupDescription(
                 group,
                 state,

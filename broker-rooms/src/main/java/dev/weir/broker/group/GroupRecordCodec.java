@@ -20,7 +20,7 @@ import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClient;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.Wish;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -190,7 +190,7 @@ final class GroupRecordCodec {
 
     private static MemberState member(String memberId, MemberValue value)
             throws InvalidProtocolBufferException {
-        var grants = new TreeMap<TopicPartition, Grant>();
+        var grants = new TreeMap<TopicIdPartition, Grant>();
         for (var grant : value.getGrantsList()) {
             grants.put(
                     partition(grant.getTopicId(), grant.getPartition()),
@@ -237,9 +237,9 @@ final class GroupRecordCodec {
                 value.getCommittedAtMs());
     }
 
-    private static TopicPartition partition(ByteString topicId, int partition)
+    private static TopicIdPartition partition(ByteString topicId, int partition)
             throws InvalidProtocolBufferException {
-        return new TopicPartition(id(topicId), partition);
+        return new TopicIdPartition(id(topicId), partition);
     }
 
     private static UUID id(ByteString topicId) throws InvalidProtocolBufferException {

@@ -9,7 +9,7 @@ import dev.weir.broker.group.core.GroupRefusal;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.Forwarding;
 import dev.weir.broker.security.Access;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.Refusal;
 import dev.weir.metadata.image.ClusterImage;
@@ -41,18 +41,18 @@ public record GroupRoutes(
     /// The group's partition.
     ///
     /// @return fails with an [ApiException] where there is none and it cannot be created now
-    public CompletableFuture<PartitionId> partition(String group) {
+    public CompletableFuture<TopicIdPartition> partition(String group) {
         return partition(group, false);
     }
 
     /// The partition of a group that must have been there before.
     ///
     /// @return fails with an [ApiException]: `UNKNOWN_GROUP` where no group ever was
-    public CompletableFuture<PartitionId> partitionOfKnown(String group) {
+    public CompletableFuture<TopicIdPartition> partitionOfKnown(String group) {
         return partition(group, true);
     }
 
-    private CompletableFuture<PartitionId> partition(String group, boolean isKnown) {
+    private CompletableFuture<TopicIdPartition> partition(String group, boolean isKnown) {
         var image = metadata.image();
         return GroupTopic.in(image).isPresent()
                 ? CompletableFuture.completedFuture(partition(group, image))
@@ -81,15 +81,14 @@ public record GroupRoutes(
         return nodes;
     }
 
-    private static PartitionId partition(String group, ClusterImage image) {
+    private static TopicIdPartition partition(String group, ClusterImage image) {
         var topic =
                 GroupTopic.in(image)
                         .orElseThrow(
                                 () ->
                                         new ApiException(
                                                 GroupErrors.of(GroupRefusal.UNKNOWN_GROUP, group)));
-        var partition = GroupTopic.partitionOf(group, topic);
-        return new PartitionId(partition.topicId(), partition.partition());
+        return GroupTopic.partitionOf(group, topic);
     }
 
     /// @param isTried whether only to ask if it could be created: this node's image may be behind

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.Murmur2;
 
@@ -59,9 +59,9 @@ public final class GroupTopic {
     }
 
     /// Where a group is written down.
-    public static TopicPartition partitionOf(String group, TopicImage topic) {
+    public static TopicIdPartition partitionOf(String group, TopicImage topic) {
         int hash = Murmur2.hash(group.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE;
-        return new TopicPartition(topic.topicId(), hash % topic.partitions().size());
+        return new TopicIdPartition(topic.topicId(), hash % topic.partitions().size());
     }
 
     /// Creates the topic. Groups must outlive a node even if the first of them comes while some are

@@ -16,7 +16,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
 import java.util.EnumMap;
@@ -77,7 +77,7 @@ public final class Memberships {
                                 routes.metadata()
                                         .image()
                                         .topics()
-                                        .partition(new TopicPartition(id.topicId(), id.partition()))
+                                        .partition(id)
                                         .flatMap(
                                                 state ->
                                                         state.leader().stream().boxed().findFirst())
@@ -171,16 +171,16 @@ public final class Memberships {
             Caller caller) {
         require(group, Operation.READ, caller);
         var refused = new LinkedHashMap<PartitionKey, ApiError>();
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         // A message for each rejected partition would take many times the size of the request.
         var firstErrors = new EnumMap<ErrorReason, ApiError>(ErrorReason.class);
-        var keys = new HashMap<PartitionKey, TopicPartition>();
+        var keys = new HashMap<PartitionKey, TopicIdPartition>();
         for (var each : wanted) {
             try {
                 var topic = router.topic(each.partition().topic(), caller, Operation.READ);
                 int number = PartitionRouter.partition(topic, each.partition().number());
                 GroupErrors.requireMetadata(each.offset().metadata());
-                var partition = new TopicPartition(topic.topicId(), number);
+                var partition = new TopicIdPartition(topic.topicId(), number);
                 offsets.put(partition, each.offset());
                 keys.put(each.partition(), partition);
             } catch (ApiException e) {
@@ -212,7 +212,7 @@ public final class Memberships {
                         _ -> new CommitAnswer.Refused(ClassicRefusal.NOT_COORDINATOR, refused));
     }
 
-    private ApiError rejection(String group, PartitionKey key, TopicPartition partition) {
+    private ApiError rejection(String group, PartitionKey key, TopicIdPartition partition) {
         if (routes.metadata().image().topics().topic(partition.topicId()).isPresent()) {
             return GroupErrors.notOwner(group);
         }

@@ -8,8 +8,8 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.List;
 import java.util.SortedMap;
@@ -58,7 +58,7 @@ public final class OwnGroups {
     }
 
     /// How far it got; nothing if there is no such group.
-    public CompletionStage<SortedMap<TopicPartition, CommittedOffset>> offsets(
+    public CompletionStage<SortedMap<TopicIdPartition, CommittedOffset>> offsets(
             String group, Caller caller) {
         require(group, Operation.DESCRIBE, caller);
         return calls.ask(
@@ -77,8 +77,8 @@ public final class OwnGroups {
     public CompletionStage<Void> forget(
             String group, TopicImage topic, List<Integer> partitions, Caller caller) {
         require(group, Operation.DELETE, caller);
-        var forgotten = new TreeSet<TopicPartition>();
-        partitions.forEach(number -> forgotten.add(new TopicPartition(topic.topicId(), number)));
+        var forgotten = new TreeSet<TopicIdPartition>();
+        partitions.forEach(number -> forgotten.add(new TopicIdPartition(topic.topicId(), number)));
         return calls.ask(
                 group,
                 number -> new GroupEvent.OffsetsSet(number, new TreeMap<>(), forgotten),

@@ -5,7 +5,7 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.routing.Remote;
 import dev.weir.broker.security.Principal;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.SortedMap;
@@ -21,8 +21,8 @@ public interface RemoteGroups {
 
     Remote<Void> setOffsets(
             String group,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
-            SortedSet<TopicPartition> removed);
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            SortedSet<TopicIdPartition> removed);
 
     /// The groups that a node coordinates.
     ///

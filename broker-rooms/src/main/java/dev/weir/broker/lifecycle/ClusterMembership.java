@@ -4,8 +4,8 @@ package dev.weir.broker.lifecycle;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
@@ -13,7 +13,6 @@ import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.IsrOutcome;
@@ -68,7 +67,7 @@ public final class ClusterMembership implements AutoCloseable {
     private final CompletableFuture<Void> live = new CompletableFuture<>();
     private final CompletableFuture<Integer> leadersMoved = new CompletableFuture<>();
     private @Nullable BrokerSession session;
-    private SortedMap<TopicPartition, ReplicaFault> faults = new TreeMap<>();
+    private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
     private @Nullable Future<?> nextTick;
     private @Nullable Thread notice;
     private long nextTickMs;
@@ -242,15 +241,15 @@ public final class ClusterMembership implements AutoCloseable {
             return;
         }
         lookedAtNs = nowNs;
-        var now = new TreeMap<TopicPartition, ReplicaFault>();
+        var now = new TreeMap<TopicIdPartition, ReplicaFault>();
         var hangs = hangs();
         for (var partition : node.partitions().all()) {
             var status = partition.status();
             var fault = partition.fault();
             if (fault.isPresent()) {
-                now.put(named(status), reported(fault.get()));
+                now.put(status.id(), reported(fault.get()));
             } else if (hangs && status.durableEndOffset() < status.logEndOffset()) {
-                now.put(named(status), ReplicaFault.SLOW);
+                now.put(status.id(), ReplicaFault.SLOW);
             }
         }
         if (!now.equals(faults)) {
@@ -273,10 +272,6 @@ public final class ClusterMembership implements AutoCloseable {
             }
         }
         return isHanging;
-    }
-
-    private static TopicPartition named(PartitionStatus status) {
-        return new TopicPartition(status.id().topicId(), status.id().partition());
     }
 
     private static ReplicaFault reported(PartitionStatus.Fault fault) {
@@ -363,8 +358,8 @@ public final class ClusterMembership implements AutoCloseable {
         }
     }
 
-    private SortedMap<TopicPartition, LogEnd> logEnds(SortedSet<TopicPartition> wanted) {
-        var ends = new TreeMap<TopicPartition, LogEnd>();
+    private SortedMap<TopicIdPartition, LogEnd> logEnds(SortedSet<TopicIdPartition> wanted) {
+        var ends = new TreeMap<TopicIdPartition, LogEnd>();
         for (var one : wanted) {
             local(one)
                     .filter(partition -> partition.status().offlineReason().isEmpty())
@@ -378,13 +373,12 @@ public final class ClusterMembership implements AutoCloseable {
         return ends;
     }
 
-    private void answer(TopicPartition partition, long proposalNumber, IsrOutcome outcome) {
+    private void answer(TopicIdPartition partition, long proposalNumber, IsrOutcome outcome) {
         local(partition).ifPresent(replica -> replica.isrAnswered(proposalNumber, outcome));
     }
 
-    private Optional<LocalPartition> local(TopicPartition partition) {
-        Optional<Partition> found =
-                node.partitions().find(new PartitionId(partition.topicId(), partition.partition()));
+    private Optional<LocalPartition> local(TopicIdPartition partition) {
+        Optional<Partition> found = node.partitions().find(partition);
         return found.filter(LocalPartition.class::isInstance).map(LocalPartition.class::cast);
     }
 }

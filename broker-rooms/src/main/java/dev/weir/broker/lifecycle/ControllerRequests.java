@@ -2,8 +2,7 @@
 package dev.weir.broker.lifecycle;
 
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
-import dev.weir.log.PartitionId;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaRequests;
 import dev.weir.replica.core.ReplicaEffect;
 
@@ -34,18 +33,18 @@ public final class ControllerRequests implements ReplicaRequests {
     }
 
     @Override
-    public void proposeIsr(PartitionId partition, ReplicaEffect.ProposeIsr proposal) {
-        target.accept(new LifecycleEvent.IsrProposed(named(partition), proposal));
+    public void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal) {
+        target.accept(new LifecycleEvent.IsrProposed(partition, proposal));
     }
 
     @Override
-    public void confirmFsync(PartitionId partition, ReplicaEffect.ConfirmFsync confirmation) {
-        target.accept(new LifecycleEvent.FsyncCovered(named(partition), confirmation));
+    public void confirmFsync(TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation) {
+        target.accept(new LifecycleEvent.FsyncCovered(partition, confirmation));
     }
 
     @Override
-    public void leaderLacksRecords(PartitionId partition, ReplicaEffect.KeepCommitted kept) {
-        target.accept(new LifecycleEvent.LeaderLacksRecords(named(partition), kept.leaderEpoch()));
+    public void leaderLacksRecords(TopicIdPartition partition, ReplicaEffect.KeepCommitted kept) {
+        target.accept(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
     }
 
     /// A directory failed.
@@ -56,9 +55,5 @@ public final class ControllerRequests implements ReplicaRequests {
         } else {
             early.add(failed);
         }
-    }
-
-    private static TopicPartition named(PartitionId partition) {
-        return new TopicPartition(partition.topicId(), partition.partition());
     }
 }

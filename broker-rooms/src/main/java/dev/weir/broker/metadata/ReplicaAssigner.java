@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;
@@ -12,7 +12,6 @@ import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaChange;
 
@@ -156,7 +155,7 @@ public final class ReplicaAssigner {
                                 state.replicas().size());
                 changes.add(
                         new ReplicaChange.Assigned(
-                                new PartitionId(topic.topicId(), partition),
+                                new TopicIdPartition(topic.topicId(), partition),
                                 assignment(state, image.brokers()),
                                 settings.partition(),
                                 settings.log()));
@@ -175,7 +174,7 @@ public final class ReplicaAssigner {
                 if (isMine(before, partition) && (topic == null || !isMine(topic, partition))) {
                     changes.add(
                             new ReplicaChange.Removed(
-                                    new PartitionId(before.topicId(), partition)));
+                                    new TopicIdPartition(before.topicId(), partition)));
                 }
             }
         }
@@ -196,7 +195,7 @@ public final class ReplicaAssigner {
                 state.elr(),
                 state.fsyncUnproven(),
                 state.uncleanEpoch(),
-                new Deletion(state.deleted().endOffset(), state.deleted().leaderEpoch()));
+                state.deleted());
     }
 
     private static AssignedReplica replica(int node, PartitionState state, BrokersImage brokers) {

@@ -2,7 +2,7 @@
 package dev.weir.broker.produce;
 
 import dev.weir.broker.produce.core.BatchRoute;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -12,15 +12,15 @@ import java.util.Map;
 /// **Threading:** any thread.
 final class BatchRoutes {
 
-    private final Map<PartitionId, BatchRoute> byPartition = new HashMap<>();
+    private final Map<TopicIdPartition, BatchRoute> byPartition = new HashMap<>();
 
     /// See [BatchRoute#tryLocal].
-    synchronized boolean tryLocal(PartitionId partition, int epoch) {
+    synchronized boolean tryLocal(TopicIdPartition partition, int epoch) {
         return byPartition.computeIfAbsent(partition, _ -> new BatchRoute()).tryLocal(epoch);
     }
 
     /// See [BatchRoute#localEnded].
-    synchronized boolean localEnded(PartitionId partition) {
+    synchronized boolean localEnded(TopicIdPartition partition) {
         var route = byPartition.get(partition);
         if (route == null) {
             return false;
@@ -30,16 +30,16 @@ final class BatchRoutes {
         return isReady;
     }
 
-    synchronized boolean isLocal(PartitionId partition) {
+    synchronized boolean isLocal(TopicIdPartition partition) {
         var route = byPartition.get(partition);
         return route != null && route.isLocal();
     }
 
-    synchronized void forwardedBegan(PartitionId partition) {
+    synchronized void forwardedBegan(TopicIdPartition partition) {
         byPartition.computeIfAbsent(partition, _ -> new BatchRoute()).forwardedBegan();
     }
 
-    synchronized void forwardedEnded(PartitionId partition) {
+    synchronized void forwardedEnded(TopicIdPartition partition) {
         var route = byPartition.get(partition);
         if (route != null) {
             route.forwardedEnded();
@@ -47,7 +47,7 @@ final class BatchRoutes {
         }
     }
 
-    private void forgetIfUnused(PartitionId partition, BatchRoute route) {
+    private void forgetIfUnused(TopicIdPartition partition, BatchRoute route) {
         if (route.isUnused()) {
             byPartition.remove(partition);
         }

@@ -13,7 +13,7 @@ import dev.weir.broker.routing.LeaderRefusals;
 import dev.weir.broker.routing.ProduceUpstream;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ProduceCommand;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.ProduceOutcome;
@@ -46,12 +46,12 @@ final class Forwarder implements ProduceUpstream.Events {
     private final Caller caller;
     private final SerialTurns turns = new SerialTurns(Runnable::run);
     private final BatchRoutes routes = new BatchRoutes();
-    private final ForwardedBatches<PartitionId, ForwardedRequest> batches =
+    private final ForwardedBatches<TopicIdPartition, ForwardedRequest> batches =
             new ForwardedBatches<>();
-    private final ArrayDeque<ForwardEffect<PartitionId, ForwardedRequest>> effects =
+    private final ArrayDeque<ForwardEffect<TopicIdPartition, ForwardedRequest>> effects =
             new ArrayDeque<>();
     private final Map<Integer, ProduceUpstream> upstreams = new HashMap<>();
-    private final Moment<PartitionId> moment = new Now();
+    private final Moment<TopicIdPartition> moment = new Now();
 
     Forwarder(Leaders leaders, PartitionRegistry partitions, Caller caller) {
         this.leaders = leaders;
@@ -59,7 +59,7 @@ final class Forwarder implements ProduceUpstream.Events {
         this.caller = caller;
     }
 
-    private final class Now implements Moment<PartitionId> {
+    private final class Now implements Moment<TopicIdPartition> {
 
         @Override
         public long nowMs() {
@@ -67,12 +67,12 @@ final class Forwarder implements ProduceUpstream.Events {
         }
 
         @Override
-        public Leadership leader(PartitionId partition) {
+        public Leadership leader(TopicIdPartition partition) {
             return leaders.of(partition);
         }
 
         @Override
-        public boolean isLocal(PartitionId partition) {
+        public boolean isLocal(TopicIdPartition partition) {
             return routes.isLocal(partition);
         }
     }
@@ -80,12 +80,12 @@ final class Forwarder implements ProduceUpstream.Events {
     /// A batch is to go to the replica here, under a leader epoch that it names.
     ///
     /// @return whether it may; otherwise it would pass others and is to be forwarded
-    boolean tryLocal(PartitionId partition, int epoch) {
+    boolean tryLocal(TopicIdPartition partition, int epoch) {
         return routes.tryLocal(partition, epoch);
     }
 
     /// A batch at the replica here was appended or answered, or is forwarded after all.
-    void localEnded(PartitionId partition) {
+    void localEnded(TopicIdPartition partition) {
         if (routes.localEnded(partition)) {
             ready();
         }
@@ -95,7 +95,7 @@ final class Forwarder implements ProduceUpstream.Events {
     ///
     /// @param isReturned the replica here did not take it: it goes behind others that came back,
     ///   and before those that never were there
-    void forward(PartitionId partition, ForwardedRequest request, boolean isReturned) {
+    void forward(TopicIdPartition partition, ForwardedRequest request, boolean isReturned) {
         routes.forwardedBegan(partition);
         var terms = new ForwardedBatch.Terms(request.producerId(), request.deadlineMs, isReturned);
         var batch = new ForwardedBatch<>(partition, request, terms, leaders.nowMs());
@@ -165,7 +165,7 @@ final class Forwarder implements ProduceUpstream.Events {
                 });
     }
 
-    private void turn(Supplier<List<ForwardEffect<PartitionId, ForwardedRequest>>> event) {
+    private void turn(Supplier<List<ForwardEffect<TopicIdPartition, ForwardedRequest>>> event) {
         turns.run(
                 () -> {
                     effects.addAll(event.get());
@@ -175,36 +175,41 @@ final class Forwarder implements ProduceUpstream.Events {
                 });
     }
 
-    private void carryOut(ForwardEffect<PartitionId, ForwardedRequest> effect) {
+    private void carryOut(ForwardEffect<TopicIdPartition, ForwardedRequest> effect) {
         switch (effect) {
-            case ForwardEffect.Send<PartitionId, ForwardedRequest> send ->
+            case ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send ->
                     effects.addAll(
                             send.leader().nodeId() == leaders.nodeId()
                                     ? toReplica(send)
                                     : toNode(send));
-            case ForwardEffect.Stored<PartitionId, ForwardedRequest>(var batch, var receipt) -> {
+            case ForwardEffect.Stored<TopicIdPartition, ForwardedRequest>(
+                            var batch,
+                            var receipt) -> {
                 ended(batch);
                 batch.request().listener.stored(receipt);
             }
-            case ForwardEffect.Refused<PartitionId, ForwardedRequest>(var batch, var failure) -> {
+            case ForwardEffect.Refused<TopicIdPartition, ForwardedRequest>(
+                            var batch,
+                            var failure) -> {
                 ended(batch);
                 batch.request().listener.refused(batch.request().error(failure));
             }
-            case ForwardEffect.Dropped<PartitionId, ForwardedRequest>(var batch) -> ended(batch);
-            case ForwardEffect.Wake<PartitionId, ForwardedRequest>(var timer) ->
+            case ForwardEffect.Dropped<TopicIdPartition, ForwardedRequest>(var batch) ->
+                    ended(batch);
+            case ForwardEffect.Wake<TopicIdPartition, ForwardedRequest>(var timer) ->
                     leaders.after(
                             timer.delayMs(), () -> turn(() -> batches.onTimer(timer, moment)));
         }
     }
 
-    private void ended(ForwardedBatch<PartitionId, ForwardedRequest> batch) {
+    private void ended(ForwardedBatch<TopicIdPartition, ForwardedRequest> batch) {
         routes.forwardedEnded(batch.partition());
         batch.request().listener.bytesReleased();
     }
 
     /// This node leads by now.
-    private List<ForwardEffect<PartitionId, ForwardedRequest>> toReplica(
-            ForwardEffect.Send<PartitionId, ForwardedRequest> send) {
+    private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> toReplica(
+            ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
         var replica = partitions.find(send.batch().partition()).orElse(null);
         if (replica == null) {
             return batches.onUnreachable(send, moment);
@@ -222,8 +227,8 @@ final class Forwarder implements ProduceUpstream.Events {
         return next;
     }
 
-    private List<ForwardEffect<PartitionId, ForwardedRequest>> toNode(
-            ForwardEffect.Send<PartitionId, ForwardedRequest> send) {
+    private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> toNode(
+            ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
         var leader = send.leader();
         var upstream = upstream(leader.nodeId());
         if (upstream == null) {

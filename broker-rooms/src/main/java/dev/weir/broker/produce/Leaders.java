@@ -4,7 +4,7 @@ package dev.weir.broker.produce;
 import dev.weir.broker.routing.ProduceUpstream;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Optional;
 
@@ -17,7 +17,7 @@ public interface Leaders {
     int nodeId();
 
     /// By this node's newest image.
-    Leadership of(PartitionId partition);
+    Leadership of(TopicIdPartition partition);
 
     /// Opens a stream to a node for one sender.
     ///

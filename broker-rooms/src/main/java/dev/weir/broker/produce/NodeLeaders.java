@@ -5,7 +5,7 @@ import dev.weir.broker.routing.Forwarding;
 import dev.weir.broker.routing.ProduceUpstream;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.turns.StreamTimers;
 
 import java.util.Optional;
@@ -19,7 +19,7 @@ public record NodeLeaders(Forwarding forwarding) implements Leaders {
     }
 
     @Override
-    public Leadership of(PartitionId partition) {
+    public Leadership of(TopicIdPartition partition) {
         return forwarding.leader(partition);
     }
 

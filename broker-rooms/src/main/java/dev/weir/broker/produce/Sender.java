@@ -10,7 +10,7 @@ import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceCommand;
@@ -88,7 +88,9 @@ public final class Sender implements AutoCloseable {
             Terms terms,
             BatchListener listener) {
         try {
-            var id = new PartitionId(topic.topicId(), PartitionRouter.partition(topic, partition));
+            var id =
+                    new TopicIdPartition(
+                            topic.topicId(), PartitionRouter.partition(topic, partition));
             var forward = forwarder(terms);
             var local = new LocalBatch(forward, topic.name(), id, terms, batch, listener);
             if (forward == null) {
@@ -163,7 +165,7 @@ public final class Sender implements AutoCloseable {
 
         private final @Nullable Forwarder forward;
         private final String topic;
-        private final PartitionId id;
+        private final TopicIdPartition id;
         private final Terms terms;
         private final BatchListener listener;
         // Left once it is appended: its bytes are no longer counted then.
@@ -172,7 +174,7 @@ public final class Sender implements AutoCloseable {
         LocalBatch(
                 @Nullable Forwarder forward,
                 String topic,
-                PartitionId id,
+                TopicIdPartition id,
                 Terms terms,
                 ByteBuffer batch,
                 BatchListener listener) {

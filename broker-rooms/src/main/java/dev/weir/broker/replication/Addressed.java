@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaMessage;
 
 /// A message and the partition that it is for.
-record Addressed(PartitionId partition, ReplicaMessage message) {
+record Addressed(TopicIdPartition partition, ReplicaMessage message) {
 
     /// About what it holds in memory or in a mapped segment, in bytes.
     int sizeBytes() {

@@ -15,7 +15,7 @@ import dev.weir.api.internal.v1.ReplicateRequest;
 import dev.weir.api.internal.v1.Reset;
 import dev.weir.api.internal.v1.ToFollower;
 import dev.weir.api.internal.v1.ToLeader;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
@@ -135,7 +135,7 @@ final class FrameReader {
             throw new InvalidProtocolBufferException("partition " + partition + " < 0");
         }
         return new Addressed(
-                new PartitionId(new UUID(topicHigh, topicLow), partition),
+                new TopicIdPartition(new UUID(topicHigh, topicLow), partition),
                 from == From.FOLLOWER ? toLeader() : toFollower());
     }
 

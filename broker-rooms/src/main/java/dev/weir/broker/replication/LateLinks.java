@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
@@ -22,7 +22,7 @@ public final class LateLinks implements ReplicaLinks {
     public interface Copies {
 
         CompletableFuture<ByteBuffer> read(
-                int fromNode, PartitionId partition, long offset, int bytesMax);
+                int fromNode, TopicIdPartition partition, long offset, int bytesMax);
     }
 
     /// From now on everything goes there.
@@ -37,12 +37,12 @@ public final class LateLinks implements ReplicaLinks {
 
     @Override
     public CompletableFuture<ByteBuffer> readCopy(
-            int fromNode, PartitionId partition, long offset, int bytesMax) {
+            int fromNode, TopicIdPartition partition, long offset, int bytesMax) {
         return copies.read(fromNode, partition, offset, bytesMax);
     }
 
     @Override
-    public void send(int toNode, Lane lane, PartitionId partition, ReplicaMessage message) {
+    public void send(int toNode, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
         target.send(toNode, lane, partition, message);
     }
 

@@ -3,7 +3,7 @@ package dev.weir.broker.replication;
 
 import dev.weir.client.net.ConnectionActivity;
 import dev.weir.client.net.TransferProgress;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
 
@@ -51,7 +51,7 @@ final class LinkStream implements FrameOutbox.Owner {
     private final Side side;
     private final FrameOutbox outbox;
     private final TransferProgress progress;
-    private final Set<PartitionId> users = ConcurrentHashMap.newKeySet();
+    private final Set<TopicIdPartition> users = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile @Nullable UUID peerIncarnation;
     private volatile boolean paused;
@@ -316,7 +316,7 @@ final class LinkStream implements FrameOutbox.Owner {
         users.forEach(this::tell);
     }
 
-    private void tell(PartitionId user) {
+    private void tell(TopicIdPartition user) {
         if (!context.isClosed()) {
             context.inbox().linkBroken(peer.node(), peer.lane(), user);
         }

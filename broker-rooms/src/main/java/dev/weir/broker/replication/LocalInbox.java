@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
@@ -27,7 +27,8 @@ public final class LocalInbox implements ReplicaInbox {
     }
 
     @Override
-    public void receive(int fromNode, Lane lane, PartitionId partition, ReplicaMessage message) {
+    public void receive(
+            int fromNode, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
         var replica = find(partition);
         if (replica.isPresent()) {
             replica.get().receive(fromNode, lane, message);
@@ -43,16 +44,16 @@ public final class LocalInbox implements ReplicaInbox {
     }
 
     @Override
-    public void linkBroken(int node, Lane lane, PartitionId partition) {
+    public void linkBroken(int node, Lane lane, TopicIdPartition partition) {
         find(partition).ifPresent(replica -> replica.linkBroken(node, lane));
     }
 
     @Override
-    public void slowTransfer(int node, Lane lane, PartitionId partition) {
+    public void slowTransfer(int node, Lane lane, TopicIdPartition partition) {
         find(partition).ifPresent(replica -> replica.slowTransfer(node, lane));
     }
 
-    private Optional<LocalPartition> find(PartitionId partition) {
+    private Optional<LocalPartition> find(TopicIdPartition partition) {
         return partitions
                 .find(partition)
                 .filter(LocalPartition.class::isInstance)

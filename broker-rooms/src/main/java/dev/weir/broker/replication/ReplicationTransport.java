@@ -4,7 +4,7 @@ package dev.weir.broker.replication;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.LinkMeters;
 import dev.weir.broker.net.NodeChannels;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
@@ -81,7 +81,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
     }
 
     @Override
-    public void send(int toNode, Lane lane, PartitionId partition, ReplicaMessage message) {
+    public void send(int toNode, Lane lane, TopicIdPartition partition, ReplicaMessage message) {
         var addressed = new Addressed(partition, message);
         var peer = new LinkStream.Peer(toNode, lane);
         switch (message) {

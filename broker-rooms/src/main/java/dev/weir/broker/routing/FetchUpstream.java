@@ -14,7 +14,7 @@ import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
 import dev.weir.broker.security.Principal;
 import dev.weir.client.net.OneCopyMarshaller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -68,7 +68,7 @@ public final class FetchUpstream<R> implements ClientResponseObserver<FetchReque
     /// @param leaderEpoch highest epoch that the reader has seen
     /// @param bytesMax upper bound of one push
     public record Wish(
-            PartitionId partition, ReadStart start, OptionalInt leaderEpoch, int bytesMax) {}
+            TopicIdPartition partition, ReadStart start, OptionalInt leaderEpoch, int bytesMax) {}
 
     /// What the leader says to one reader.
     public sealed interface Push {

@@ -4,7 +4,7 @@ package dev.weir.broker.routing;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.core.Leadership;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.turns.StreamTimers;
 
 import java.util.function.Function;
@@ -18,12 +18,12 @@ import java.util.function.Function;
 /// @param fetchMemory bounds the records that were fetched from other nodes and not passed on yet
 public record Forwarding(
         int nodeId,
-        Function<PartitionId, Leadership> leaders,
+        Function<TopicIdPartition, Leadership> leaders,
         PeerChannels peers,
         StreamTimers timers,
         FetchMemory fetchMemory) {
 
-    public Leadership leader(PartitionId partition) {
+    public Leadership leader(TopicIdPartition partition) {
         return leaders.apply(partition);
     }
 }

@@ -10,7 +10,7 @@ import dev.weir.broker.net.ForwardHeaders;
 import dev.weir.broker.routing.core.LeaderSearch;
 import dev.weir.broker.routing.core.LeaderSearch.Step;
 import dev.weir.broker.security.Principal;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.turns.SerialTurns;
@@ -77,7 +77,10 @@ public final class LeaderCall<A> {
     /// @param errors words refusals
     /// @param deadlineMs monotonic
     public record Subject(
-            Principal principal, PartitionId partition, PartitionErrors errors, long deadlineMs) {}
+            Principal principal,
+            TopicIdPartition partition,
+            PartitionErrors errors,
+            long deadlineMs) {}
 
     public LeaderCall(
             Forwarding forwarding,

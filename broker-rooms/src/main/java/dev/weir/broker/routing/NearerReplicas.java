@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.routing;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
@@ -21,7 +21,7 @@ final class NearerReplicas {
     /// @param rack where the reader runs
     /// @return empty if this node is as near, or does not lead by this image
     static Optional<BrokerState> find(
-            ClusterImage image, PartitionId partition, int nodeId, String rack) {
+            ClusterImage image, TopicIdPartition partition, int nodeId, String rack) {
         if (image.brokers().broker(nodeId).filter(broker -> runsIn(rack, broker)).isPresent()) {
             return Optional.empty();
         }

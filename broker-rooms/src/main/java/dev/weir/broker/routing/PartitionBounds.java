@@ -6,7 +6,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.Principal;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.turns.StreamTimers;
@@ -30,10 +30,10 @@ public record PartitionBounds(Forwarding forwarding, PartitionRegistry partition
     /// Asks each partition's leader.
     ///
     /// @return without those of which nobody told in time
-    public CompletableFuture<Map<PartitionId, LogBounds>> of(
-            Collection<PartitionId> asked, Principal principal) {
+    public CompletableFuture<Map<TopicIdPartition, LogBounds>> of(
+            Collection<TopicIdPartition> asked, Principal principal) {
         long deadlineMs = StreamTimers.nowMs() + WAIT_MS;
-        var known = new ConcurrentHashMap<PartitionId, LogBounds>();
+        var known = new ConcurrentHashMap<TopicIdPartition, LogBounds>();
         return CompletableFuture.allOf(
                         asked.stream()
                                 .map(
@@ -51,7 +51,7 @@ public record PartitionBounds(Forwarding forwarding, PartitionRegistry partition
     }
 
     private CompletableFuture<Optional<LogBounds>> of(
-            PartitionId partition, Principal principal, long deadlineMs) {
+            TopicIdPartition partition, Principal principal, long deadlineMs) {
         var answer = new CompletableFuture<Optional<LogBounds>>();
         var errors =
                 new PartitionErrors(

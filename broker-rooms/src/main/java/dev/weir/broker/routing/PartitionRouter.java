@@ -12,7 +12,7 @@ import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -88,7 +88,7 @@ public final class PartitionRouter {
     /// @param requestEpoch leader epoch that the caller named, for the wording of refusals
     /// @throws ApiException `NOT_LEADER`, `NO_LEADER`
     public Partition replica(TopicImage topic, int partition, OptionalInt requestEpoch) {
-        var replica = partitions.find(new PartitionId(topic.topicId(), partition));
+        var replica = partitions.find(new TopicIdPartition(topic.topicId(), partition));
         if (replica.isPresent()) {
             return replica.get();
         }
@@ -106,7 +106,7 @@ public final class PartitionRouter {
     /// This node's replica of a partition that existed a moment ago.
     ///
     /// @throws ApiException `NOT_LEADER`, `NO_LEADER`, `UNKNOWN_TOPIC_ID`
-    public Partition replica(PartitionId id, OptionalInt requestEpoch) {
+    public Partition replica(TopicIdPartition id, OptionalInt requestEpoch) {
         var topic =
                 image.get()
                         .topics()
@@ -116,7 +116,7 @@ public final class PartitionRouter {
     }
 
     /// Who answers for a partition.
-    public Leadership leader(PartitionId id) {
+    public Leadership leader(TopicIdPartition id) {
         var topic = image.get().topics().topic(id.topicId()).orElse(null);
         if (topic == null || id.partition() >= topic.partitions().size()) {
             return new Leadership.Gone();
@@ -139,7 +139,7 @@ public final class PartitionRouter {
     }
 
     /// This node's replica, where it is the one to answer.
-    public Optional<Partition> leadingReplica(TopicImage topic, PartitionId id) {
+    public Optional<Partition> leadingReplica(TopicImage topic, TopicIdPartition id) {
         return isAnsweredHere(topic.partitions().get(id.partition()))
                 ? partitions.find(id)
                 : Optional.empty();
@@ -148,7 +148,7 @@ public final class PartitionRouter {
     /// Who serves a reader in that rack from nearer by than this node, which leads.
     ///
     /// @param rack empty: the reader did not say
-    public Optional<BrokerState> nearer(PartitionId id, String rack) {
+    public Optional<BrokerState> nearer(TopicIdPartition id, String rack) {
         return rack.isEmpty()
                 ? Optional.empty()
                 : NearerReplicas.find(image.get(), id, nodeId, rack);
@@ -157,7 +157,7 @@ public final class PartitionRouter {
     /// Whether this node has a replica that leads.
     public boolean leads(TopicImage topic, int partition) {
         return partitions
-                .find(new PartitionId(topic.topicId(), partition))
+                .find(new TopicIdPartition(topic.topicId(), partition))
                 .filter(Partition::leads)
                 .isPresent();
     }

@@ -3,7 +3,7 @@ package dev.weir.broker.routing;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Receipt;
 
@@ -41,7 +41,7 @@ public interface ProduceUpstream {
     /// @param keepsOffsets the batch has its offsets already
     record Request(
             long id,
-            PartitionId partition,
+            TopicIdPartition partition,
             ByteBuffer batch,
             Acks acks,
             int leaderEpoch,

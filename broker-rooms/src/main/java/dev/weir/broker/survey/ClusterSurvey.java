@@ -8,7 +8,6 @@ import dev.weir.broker.survey.core.GroupLag.Place;
 import dev.weir.broker.survey.core.NodeReport;
 import dev.weir.broker.survey.core.Survey;
 import dev.weir.broker.survey.core.Trend;
-import dev.weir.log.PartitionId;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.turns.StreamTimers;
 
@@ -277,7 +276,6 @@ public final class ClusterSurvey {
                                                 .filter(state -> state.leader().isPresent())
                                                 .isPresent())
                         .limit(OPENED_MAX)
-                        .map(id -> new PartitionId(id.topicId(), id.partition()))
                         .toList();
         if (!missing.isEmpty()) {
             var _ = bounds.of(missing, Principal.ANONYMOUS);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.survey;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.watch.ImageListener;
 
@@ -23,7 +23,7 @@ public final class Incidents implements ImageListener {
 
     private static final long BEFORE = 0;
 
-    private final ConcurrentSkipListMap<TopicPartition, Long> ill = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<TopicIdPartition, Long> ill = new ConcurrentSkipListMap<>();
     private final Map<Integer, Long> away = new ConcurrentHashMap<>();
     private boolean isFirst = true;
     private volatile ClusterImage applied = ClusterImage.EMPTY;
@@ -35,7 +35,8 @@ public final class Incidents implements ImageListener {
         ill.keySet().removeIf(id -> image.topics().partition(id).isEmpty());
         for (var topic : image.topics().all()) {
             for (int i = 0; i < topic.partitions().size(); i++) {
-                partition(new TopicPartition(topic.topicId(), i), topic.partitions().get(i), nowMs);
+                partition(
+                        new TopicIdPartition(topic.topicId(), i), topic.partitions().get(i), nowMs);
             }
         }
         image.brokers().all().forEach(broker -> node(broker.nodeId(), broker.isFenced(), nowMs));
@@ -47,9 +48,9 @@ public final class Incidents implements ImageListener {
         long nowMs = System.currentTimeMillis();
         for (var topicId : delta.deletedTopics().keySet()) {
             ill.subMap(
-                            new TopicPartition(topicId, 0),
+                            new TopicIdPartition(topicId, 0),
                             true,
-                            new TopicPartition(topicId, Integer.MAX_VALUE),
+                            new TopicIdPartition(topicId, Integer.MAX_VALUE),
                             true)
                     .clear();
         }
@@ -68,7 +69,7 @@ public final class Incidents implements ImageListener {
         return applied;
     }
 
-    private void partition(TopicPartition id, PartitionState state, long nowMs) {
+    private void partition(TopicIdPartition id, PartitionState state, long nowMs) {
         boolean isWell =
                 state.leader().isPresent() && state.isr().size() == state.replicas().size();
         if (isWell) {
@@ -88,7 +89,7 @@ public final class Incidents implements ImageListener {
 
     /// Partitions without a leader or with replicas out of sync, and since when: wall time, 0 if
     /// that is not known.
-    public NavigableMap<TopicPartition, Long> partitions() {
+    public NavigableMap<TopicIdPartition, Long> partitions() {
         return ill;
     }
 

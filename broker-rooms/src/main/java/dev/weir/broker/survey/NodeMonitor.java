@@ -13,7 +13,6 @@ import dev.weir.broker.survey.core.NodeDiagnostics.ReplicaFault.Kind;
 import dev.weir.broker.survey.core.ReplicaFaultTracker;
 import dev.weir.broker.survey.core.ReplicaFaultTracker.Observation;
 import dev.weir.broker.survey.core.RequestFailureTracker;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -175,8 +174,7 @@ public final class NodeMonitor {
     }
 
     private static Observation observation(Kind kind, PartitionStatus status, long position) {
-        var id = status.id();
-        return new Observation(kind, new TopicPartition(id.topicId(), id.partition()), position);
+        return new Observation(kind, status.id(), position);
     }
 
     private Map<String, Long> errorTotals() {

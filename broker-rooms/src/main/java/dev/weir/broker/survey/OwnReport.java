@@ -11,8 +11,6 @@ import dev.weir.broker.survey.core.NodeReport.Directory;
 import dev.weir.broker.survey.core.NodeReport.GroupReport;
 import dev.weir.broker.survey.core.NodeReport.LedPartition;
 import dev.weir.broker.survey.core.NodeReport.Machine;
-import dev.weir.log.PartitionId;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetContent;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -104,17 +102,13 @@ public record OwnReport(
                                     .map(
                                             used ->
                                                     new LedPartition(
-                                                            id(partition.id()),
+                                                            partition.id(),
                                                             used.sizeBytes(),
                                                             used.bytesPerSecond(),
                                                             used.lastWriteMs(),
                                                             status.logStartOffset(),
                                                             status.highWatermark()));
                         });
-    }
-
-    private static TopicPartition id(PartitionId id) {
-        return new TopicPartition(id.topicId(), id.partition());
     }
 
     private static GroupReport group(GroupSnapshot group) {
@@ -153,9 +147,8 @@ public record OwnReport(
         var times = new ConcurrentHashMap<Place, Long>();
         var asked = new ArrayList<CompletableFuture<?>>();
         for (var place : places) {
-            var id = new PartitionId(place.partition().topicId(), place.partition().partition());
             partitions
-                    .find(id)
+                    .find(place.partition())
                     .filter(Partition::leads)
                     .ifPresent(
                             partition ->

@@ -2,10 +2,10 @@
 package dev.weir.broker.survey;
 
 import dev.weir.broker.survey.core.Survey;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.TopicName;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -141,7 +141,7 @@ public final class TopicSearch {
                     state.leader().isEmpty() || state.isr().size() < state.replicas().size()
                             ? 1
                             : 0;
-            var led = survey.partitions().get(new TopicPartition(topic.topicId(), i));
+            var led = survey.partitions().get(new TopicIdPartition(topic.topicId(), i));
             if (led != null) {
                 sizeBytes = Math.max(0, sizeBytes) + led.sizeBytes();
                 bytesPerSecond += led.bytesPerSecond();

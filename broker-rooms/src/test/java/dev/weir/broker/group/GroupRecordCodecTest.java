@@ -16,7 +16,7 @@ import dev.weir.broker.group.core.GroupRecord;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClient;
 import dev.weir.broker.group.core.MemberState;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 
 class GroupRecordCodecTest {
 
-    private static final TopicPartition PARTITION = new TopicPartition(new UUID(1, 2), 3);
+    private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 2), 3);
 
     static Stream<GroupRecord> records() {
         var member =

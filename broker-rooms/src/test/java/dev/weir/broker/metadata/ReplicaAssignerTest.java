@@ -3,7 +3,8 @@ package dev.weir.broker.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
@@ -11,7 +12,6 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -58,7 +58,7 @@ class ReplicaAssignerTest {
         assertThat(applied).hasSize(1);
         var change = (ReplicaChange.Assigned) applied.getFirst().getFirst();
         assertThat(applied.getFirst()).hasSize(1);
-        assertThat(change.id()).isEqualTo(new PartitionId(TOPIC, 0));
+        assertThat(change.id()).isEqualTo(new TopicIdPartition(TOPIC, 0));
         assertThat(change.assignment().leaderId()).isEqualTo(NODE);
         assertThat(change.config().durability()).isEqualTo(Durability.FSYNC);
         assertThat(change.logConfig().spaceSynced()).isTrue();
@@ -81,7 +81,7 @@ class ReplicaAssignerTest {
         follower.follow(at(11, before.with(List.of(new TopicDeleted(TOPIC)))));
 
         assertThat(applied.getLast())
-                .containsExactly(new ReplicaChange.Removed(new PartitionId(TOPIC, 0)));
+                .containsExactly(new ReplicaChange.Removed(new TopicIdPartition(TOPIC, 0)));
     }
 
     @Test
@@ -201,7 +201,7 @@ class ReplicaAssignerTest {
                         0,
                         0,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         return List.of(new TopicCreated(id, "topic-" + id), new PartitionCreated(id, 0, state));
     }
 
@@ -234,7 +234,7 @@ class ReplicaAssignerTest {
     private final class Recorder implements PartitionRegistry {
 
         @Override
-        public Optional<Partition> find(PartitionId id) {
+        public Optional<Partition> find(TopicIdPartition id) {
             return Optional.empty();
         }
 

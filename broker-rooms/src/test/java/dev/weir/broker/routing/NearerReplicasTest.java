@@ -3,7 +3,8 @@ package dev.weir.broker.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
@@ -12,7 +13,6 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -28,7 +28,7 @@ import java.util.UUID;
 
 class NearerReplicasTest {
 
-    private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
+    private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 1), 0);
     private static final int LEADER = 1;
 
     /// Node 1 leads from rack a; 2 and 3 are in rack b, 4 is in rack c and lags.
@@ -67,7 +67,7 @@ class NearerReplicasTest {
                                 0,
                                 0,
                                 false,
-                                DeletedRecords.NONE)));
+                                DeletionBoundary.NONE)));
         records.addAll(List.of(later));
         return ClusterImage.EMPTY.with(records);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
+import dev.weir.client.TopicPartition;
 import dev.weir.record.Sequences;
 
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ final class PartitionSends<C> {
         }
     }
 
-    final PartitionId id;
+    final TopicPartition id;
     private final int inFlightMax;
     private final RetryBackoff backoff;
     private final Deque<Entry<C>> unresolved = new ArrayDeque<>();
@@ -74,7 +75,7 @@ final class PartitionSends<C> {
     private boolean mustWait;
     private long againAtNs;
 
-    PartitionSends(PartitionId id, int inFlightMax, RetryBackoff backoff) {
+    PartitionSends(TopicPartition id, int inFlightMax, RetryBackoff backoff) {
         this.id = id;
         this.inFlightMax = inFlightMax;
         this.backoff = backoff;

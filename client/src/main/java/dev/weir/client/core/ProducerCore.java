@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
+import dev.weir.client.TopicPartition;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
@@ -38,7 +40,7 @@ public final class ProducerCore<C> {
             long seed) {}
 
     private final Settings settings;
-    private final Map<PartitionId, PartitionSends<C>> partitions = new LinkedHashMap<>();
+    private final Map<TopicPartition, PartitionSends<C>> partitions = new LinkedHashMap<>();
     private final LeaderLookups lookups;
     private final IdentityLease identity;
     private final BatchAnswers<C> answers;
@@ -61,7 +63,7 @@ public final class ProducerCore<C> {
     }
 
     /// Whether a partition's next batch may be brought to [#onBatch].
-    public boolean hasRoom(PartitionId partition) {
+    public boolean hasRoom(TopicPartition partition) {
         var sends = partitions.get(partition);
         return sends == null || sends.hasRoom();
     }
@@ -79,7 +81,7 @@ public final class ProducerCore<C> {
 
     /// Why a partition does not get on: what its last attempt, or the way to its node, failed with.
     /// `null`: nothing did since the last answer.
-    public @Nullable RuntimeException lastFailure(PartitionId partition) {
+    public @Nullable RuntimeException lastFailure(TopicPartition partition) {
         var sends = partitions.get(partition);
         return sends == null ? null : sends.lastFailure();
     }
@@ -96,7 +98,7 @@ public final class ProducerCore<C> {
 
     /// A batch was filled, and its partition has room for it.
     public List<ProducerEffect<C>> onBatch(
-            PartitionId partition, ProducerBatch<C> batch, long nowNs) {
+            TopicPartition partition, ProducerBatch<C> batch, long nowNs) {
         if (fatal != null) {
             effects.add(
                     new ProducerEffect.Failed<>(partition, batch, new BatchFailure.Refused(fatal)));
@@ -117,7 +119,7 @@ public final class ProducerCore<C> {
     /// @param leaders where to send each partition's batches; what is left out stays where it is
     /// @param areAll whether all have; else it is asked again later
     public List<ProducerEffect<C>> onLeaders(
-            String topic, Map<PartitionId, String> leaders, boolean areAll, long nowNs) {
+            String topic, Map<TopicPartition, String> leaders, boolean areAll, long nowNs) {
         if (areAll) {
             lookups.answered(topic, nowNs);
         } else {
@@ -181,7 +183,7 @@ public final class ProducerCore<C> {
     }
 
     /// A request had less bytes than were set aside for it.
-    public void onSent(long streamId, PartitionId partition, int batchBytes, int requestBytes) {
+    public void onSent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         var stream = streams.find(streamId);
         if (stream != null) {
             stream.giveBack((long) batchBytes + REQUEST_OVERHEAD_BYTES - requestBytes);
@@ -310,7 +312,7 @@ public final class ProducerCore<C> {
     }
 
     /// Why a partition is none any more; `null`: it is one.
-    private @Nullable RuntimeException gone(PartitionId id) {
+    private @Nullable RuntimeException gone(TopicPartition id) {
         var size = sizes.get(id.topic());
         return size == null || id.partition() < size.partitions ? null : size.cause;
     }
@@ -364,7 +366,7 @@ public final class ProducerCore<C> {
         }
     }
 
-    private PartitionSends<C> partition(PartitionId partition) {
+    private PartitionSends<C> partition(TopicPartition partition) {
         return partitions.computeIfAbsent(
                 partition,
                 id ->

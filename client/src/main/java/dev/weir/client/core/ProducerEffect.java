@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
+import dev.weir.client.TopicPartition;
+
 import org.jspecify.annotations.Nullable;
 
 /// What the shell has to do. Effects are carried out in the order given.
@@ -10,7 +12,7 @@ public sealed interface ProducerEffect<C> {
 
     /// Sends a batch on a stream and then says how many bytes the request had:
     /// [ProducerCore#onSent].
-    record Send<C>(long streamId, long requestId, PartitionId partition, ProducerBatch<C> batch)
+    record Send<C>(long streamId, long requestId, TopicPartition partition, ProducerBatch<C> batch)
             implements ProducerEffect<C> {}
 
     /// Opens a produce stream to a node: answered by [ProducerCore#onStreamOpened] or
@@ -36,18 +38,18 @@ public sealed interface ProducerEffect<C> {
 
     /// Tells the senders of a batch's records, and takes its memory back.
     record Delivered<C>(
-            PartitionId partition, ProducerBatch<C> batch, Acknowledgement acknowledgement)
+            TopicPartition partition, ProducerBatch<C> batch, Acknowledgement acknowledgement)
             implements ProducerEffect<C> {}
 
     /// The batch's partition is gone with its topic, and another topic has the name now. It is not
     /// stored: its records may be sent anew, to the partitions that there are.
     ///
     /// @param cause for the senders of records that cannot be
-    record Displaced<C>(PartitionId partition, ProducerBatch<C> batch, RuntimeException cause)
+    record Displaced<C>(TopicPartition partition, ProducerBatch<C> batch, RuntimeException cause)
             implements ProducerEffect<C> {}
 
     /// Tells the senders of a batch's records. Its memory must not be used again: a request with it
     /// may still lie in a connection.
-    record Failed<C>(PartitionId partition, ProducerBatch<C> batch, BatchFailure failure)
+    record Failed<C>(TopicPartition partition, ProducerBatch<C> batch, BatchFailure failure)
             implements ProducerEffect<C> {}
 }

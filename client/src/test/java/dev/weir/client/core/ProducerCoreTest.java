@@ -3,6 +3,7 @@ package dev.weir.client.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.TopicPartition;
 import dev.weir.client.core.ProducerEffect.Delivered;
 import dev.weir.client.core.ProducerEffect.Failed;
 import dev.weir.client.core.ProducerEffect.FindLeaders;
@@ -22,7 +23,7 @@ import java.util.Map;
 /// Each rule on its own; the simulation holds them together.
 class ProducerCoreTest {
 
-    private static final PartitionId P = new PartitionId("t", 0);
+    private static final TopicPartition P = new TopicPartition("t", 0);
     private static final long SECOND_NS = 1_000_000_000L;
     private static final long CREDIT_BYTES = 1_000_000;
     private static final RuntimeException CAUSE = new IllegalStateException("a cause");
@@ -293,7 +294,7 @@ class ProducerCoreTest {
 
     @Test
     void reservesCreditForLargeBatch() {
-        var other = new PartitionId(P.topic(), P.partition() + 1);
+        var other = new TopicPartition(P.topic(), P.partition() + 1);
         keep(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
         keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
         var large =
@@ -411,7 +412,7 @@ class ProducerCoreTest {
 
     @Test
     void oneAnswerAboutTwoPartitionsLeadsToNoOtherQuestion() {
-        var other = new PartitionId(P.topic(), 1);
+        var other = new TopicPartition(P.topic(), 1);
         open();
         keep(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
         bring(batch(1));

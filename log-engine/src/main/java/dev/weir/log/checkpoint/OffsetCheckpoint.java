@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.checkpoint;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
 
 import java.nio.BufferUnderflowException;
@@ -42,7 +42,7 @@ public final class OffsetCheckpoint {
         /// The file is whole.
         ///
         /// @param byPartition unmodifiable
-        record Present(SortedMap<PartitionId, Long> byPartition) implements Offsets {
+        record Present(SortedMap<TopicIdPartition, Long> byPartition) implements Offsets {
 
             /// Takes a copy.
             public Present {
@@ -60,7 +60,7 @@ public final class OffsetCheckpoint {
 
         /// The offsets that may be relied on: none, unless the file is whole. Both kinds of offset
         /// are lower bounds, so a missing one costs work at a start, never a record.
-        default SortedMap<PartitionId, Long> orNone() {
+        default SortedMap<TopicIdPartition, Long> orNone() {
             return switch (this) {
                 case Present(var byPartition) -> byPartition;
                 case Missing _, Corrupt _ -> Collections.emptySortedMap();
@@ -84,7 +84,7 @@ public final class OffsetCheckpoint {
     }
 
     /// Replaces the offsets of all partitions. Durable on return.
-    public void write(Map<PartitionId, Long> byPartition) {
+    public void write(Map<TopicIdPartition, Long> byPartition) {
         var sorted = new TreeMap<>(byPartition);
         var payload = ByteBuffer.allocate(Integer.BYTES + sorted.size() * ENTRY_BYTES);
         payload.putInt(sorted.size());
@@ -108,10 +108,10 @@ public final class OffsetCheckpoint {
 
     private static Offsets decode(ByteBuffer payload) {
         try {
-            var byPartition = new TreeMap<PartitionId, Long>();
+            var byPartition = new TreeMap<TopicIdPartition, Long>();
             for (var left = payload.getInt(); left > 0; left--) {
                 var topicId = new UUID(payload.getLong(), payload.getLong());
-                var id = new PartitionId(topicId, payload.getInt());
+                var id = TopicIdPartition.validated(topicId, payload.getInt());
                 var offset = payload.getLong();
                 if (offset < 0) {
                     return new Offsets.Corrupt(id + " has offset " + offset);

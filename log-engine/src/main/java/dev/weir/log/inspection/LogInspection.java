@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.inspection;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.segment.SegmentFileName;
 import dev.weir.record.RecordBatch;
@@ -85,7 +85,7 @@ public final class LogInspection {
             if (!disk.isDirectory(entry)) {
                 continue;
             }
-            if (PartitionId.ofDirectoryName(nameOf(entry)).isPresent()) {
+            if (TopicIdPartition.ofDirectoryName(nameOf(entry)).isPresent()) {
                 partition(entry, basesIn(entry));
             } else if (depth < DEPTH_MAX) {
                 below(entry, depth + 1);

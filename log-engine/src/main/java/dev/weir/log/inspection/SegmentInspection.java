@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.inspection;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.segment.BatchChain;
 import dev.weir.log.segment.ScanWindow;
@@ -89,7 +89,9 @@ final class SegmentInspection {
             return "sidecar damaged";
         }
         var identity = content.get().identity();
-        var name = new PartitionId(identity.topicId(), identity.partition()).directoryName();
+        var name =
+                TopicIdPartition.validated(identity.topicId(), identity.partition())
+                        .directoryName();
         // Absolute: a relative path may be "." and say nothing.
         var here = directory.toAbsolutePath().normalize().getFileName();
         if (!name.equals(String.valueOf(here)) || identity.baseOffset() != baseOffset) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
 
@@ -46,7 +46,7 @@ public final class SetAsideLogs {
     ///
     /// @param endOffset an offset that the log is known to have reached
     /// @return where it is now
-    public Path add(PartitionId partition, long nowMs, long endOffset) {
+    public Path add(TopicIdPartition partition, long nowMs, long endOffset) {
         var directory = path.resolve(partition.directoryName());
         var aside = path.resolve("%s.%d%s".formatted(partition.directoryName(), nowMs, SUFFIX));
         if (disk.exists(aside)) {
@@ -63,7 +63,7 @@ public final class SetAsideLogs {
     /// of records.
     ///
     /// @param endOffset an offset that the log is known to have reached
-    public record Pending(PartitionId partition, Path directory, long endOffset) {}
+    public record Pending(TopicIdPartition partition, Path directory, long endOffset) {}
 
     /// Lists the pending logs. Waits for the disk.
     public List<Pending> pending() {
@@ -79,12 +79,12 @@ public final class SetAsideLogs {
                         ? payload.getLong()
                         : 0;
         var name = entry.getFileName().toString();
-        return PartitionId.ofDirectoryName(name.substring(0, name.indexOf('.')))
+        return TopicIdPartition.ofDirectoryName(name.substring(0, name.indexOf('.')))
                 .map(partition -> new Pending(partition, entry, endOffset));
     }
 
     /// Records that the partition's log is complete again. Durable on return.
-    public void refilled(PartitionId partition) {
+    public void refilled(TopicIdPartition partition) {
         pending().stream()
                 .filter(log -> log.partition().equals(partition))
                 .forEach(log -> marker(log.directory()).delete());
@@ -97,7 +97,7 @@ public final class SetAsideLogs {
     /// Removes those whose time is over, or for which there is no room.
     ///
     /// @param isNeeded whether the pending logs of a partition have to stay in any case
-    public void removeDue(long nowMs, Predicate<PartitionId> isNeeded) {
+    public void removeDue(long nowMs, Predicate<TopicIdPartition> isNeeded) {
         record Kept(Path directory, long sinceMs) {}
         var all = new ArrayList<Kept>();
         for (var entry : disk.list(path)) {
@@ -126,7 +126,7 @@ public final class SetAsideLogs {
         var left = name.substring(0, name.length() - SUFFIX.length());
         var dot = left.lastIndexOf('.');
         try {
-            return dot > 0 && PartitionId.ofDirectoryName(left.substring(0, dot)).isPresent()
+            return dot > 0 && TopicIdPartition.ofDirectoryName(left.substring(0, dot)).isPresent()
                     ? OptionalLong.of(Long.parseLong(left.substring(dot + 1)))
                     : OptionalLong.empty();
         } catch (NumberFormatException e) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
@@ -30,7 +30,7 @@ public final class PartitionFiles {
 
     private final SegmentContext context;
     private final Path directory;
-    private final PartitionId partition;
+    private final TopicIdPartition partition;
     private final UUID directoryId;
     private final LongSupplier nonces;
 
@@ -40,7 +40,7 @@ public final class PartitionFiles {
     public PartitionFiles(
             SegmentContext context,
             Path directory,
-            PartitionId partition,
+            TopicIdPartition partition,
             UUID directoryId,
             LongSupplier nonces) {
         this.context = context;

@@ -4,8 +4,8 @@ package dev.weir.log.checkpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.RunningMarker.PreviousStop;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -47,9 +47,9 @@ class SmallFilesTest {
     void offsetsComeBackByPartition() {
         var offsets =
                 Map.of(
-                        new PartitionId(new UUID(9, 1), 0), 5L,
-                        new PartitionId(new UUID(9, 1), 1), 0L,
-                        new PartitionId(new UUID(-9, 1), 70_000), Long.MAX_VALUE);
+                        new TopicIdPartition(new UUID(9, 1), 0), 5L,
+                        new TopicIdPartition(new UUID(9, 1), 1), 0L,
+                        new TopicIdPartition(new UUID(-9, 1), 70_000), Long.MAX_VALUE);
         OffsetCheckpoint.highWatermarks(disk, HOME).write(offsets);
         OffsetCheckpoint.recoveryPoints(disk, HOME).write(Map.of());
 

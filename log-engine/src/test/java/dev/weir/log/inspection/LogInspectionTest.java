@@ -4,11 +4,11 @@ package dev.weir.log.inspection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.sim.SimulatedDisk;
@@ -28,7 +28,7 @@ import java.util.UUID;
 class LogInspectionTest {
 
     private static final Path DATA = Path.of("/data");
-    private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
+    private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(3, 4), 0);
     private static final Path DIRECTORY = DATA.resolve(PARTITION.directoryName());
 
     private final SimulatedDisk disk = new SimulatedDisk();

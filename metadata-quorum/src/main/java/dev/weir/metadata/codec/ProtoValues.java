@@ -3,13 +3,13 @@ package dev.weir.metadata.codec;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -97,7 +97,7 @@ public final class ProtoValues {
     }
 
     /// A partition's name.
-    public static dev.weir.metadata.v1.TopicPartition proto(TopicPartition partition) {
+    public static dev.weir.metadata.v1.TopicPartition proto(TopicIdPartition partition) {
         return dev.weir.metadata.v1.TopicPartition.newBuilder()
                 .setTopicId(bytes(partition.topicId()))
                 .setPartition(partition.partition())
@@ -106,20 +106,20 @@ public final class ProtoValues {
 
     /// The names of several partitions.
     public static List<dev.weir.metadata.v1.TopicPartition> proto(
-            Collection<TopicPartition> partitions) {
+            Collection<TopicIdPartition> partitions) {
         return partitions.stream().map(ProtoValues::proto).toList();
     }
 
     /// The partition of that name.
-    public static TopicPartition partition(dev.weir.metadata.v1.TopicPartition proto) {
-        return new TopicPartition(
+    public static TopicIdPartition partition(dev.weir.metadata.v1.TopicPartition proto) {
+        return new TopicIdPartition(
                 id(proto.getTopicId()), natural(proto.getPartition(), "partition"));
     }
 
     /// The partitions of those names.
-    public static SortedSet<TopicPartition> partitions(
+    public static SortedSet<TopicIdPartition> partitions(
             List<dev.weir.metadata.v1.TopicPartition> protos) {
-        var partitions = new TreeSet<TopicPartition>();
+        var partitions = new TreeSet<TopicIdPartition>();
         protos.forEach(proto -> partitions.add(partition(proto)));
         return partitions;
     }
@@ -138,7 +138,7 @@ public final class ProtoValues {
                                         PartitionChanged.to(
                                                 created.topicId(), created.partition(), state),
                                         state.leader()));
-        if (!state.deleted().equals(DeletedRecords.NONE)) {
+        if (!state.deleted().equals(DeletionBoundary.NONE)) {
             proto.setDeleted(proto(state.deleted()));
         }
         return proto.build();
@@ -159,15 +159,15 @@ public final class ProtoValues {
                 id(proto.getTopicId()), proto.getPartition(), record(proto.getDeleted()));
     }
 
-    private static dev.weir.metadata.v1.DeletedRecords proto(DeletedRecords deleted) {
+    private static dev.weir.metadata.v1.DeletedRecords proto(DeletionBoundary deleted) {
         return dev.weir.metadata.v1.DeletedRecords.newBuilder()
                 .setEndOffset(deleted.endOffset())
                 .setLeaderEpoch(deleted.leaderEpoch())
                 .build();
     }
 
-    private static DeletedRecords record(dev.weir.metadata.v1.DeletedRecords deleted) {
-        return new DeletedRecords(deleted.getEndOffset(), deleted.getLeaderEpoch());
+    private static DeletionBoundary record(dev.weir.metadata.v1.DeletedRecords deleted) {
+        return new DeletionBoundary(deleted.getEndOffset(), deleted.getLeaderEpoch());
     }
 
     static dev.weir.metadata.v1.PartitionChanged proto(PartitionChanged changed) {

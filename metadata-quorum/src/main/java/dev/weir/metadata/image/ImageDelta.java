@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.name.ConfigScope;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.MetadataRecord;
 
 import java.util.List;
@@ -25,7 +25,7 @@ public record ImageDelta(
         List<MetadataRecord> records,
         SortedSet<UUID> createdTopics,
         SortedMap<UUID, String> deletedTopics,
-        SortedSet<TopicPartition> changedPartitions,
+        SortedSet<TopicIdPartition> changedPartitions,
         SortedSet<Integer> changedBrokers,
         SortedSet<ConfigScope> changedConfigs,
         boolean featuresChanged) {}

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.name.ConfigScope;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
@@ -55,7 +55,7 @@ final class RecordReplay {
 
     private final TreeSet<UUID> createdTopics = new TreeSet<>();
     private final TreeMap<UUID, String> deletedTopics = new TreeMap<>();
-    private final TreeSet<TopicPartition> changedPartitions = new TreeSet<>();
+    private final TreeSet<TopicIdPartition> changedPartitions = new TreeSet<>();
     private final TreeSet<Integer> changedBrokers = new TreeSet<>();
     private final TreeSet<ConfigScope> changedConfigs = new TreeSet<>();
 
@@ -164,11 +164,11 @@ final class RecordReplay {
                 topics.plus(
                         topic.topicId(), new TopicImage(topic.topicId(), topic.name(), partitions));
         partitionCount++;
-        changedPartitions.add(new TopicPartition(created.topicId(), created.partition()));
+        changedPartitions.add(new TopicIdPartition(created.topicId(), created.partition()));
     }
 
     private void changePartition(PartitionChanged changed) {
-        var partition = new TopicPartition(changed.topicId(), changed.partition());
+        var partition = new TopicIdPartition(changed.topicId(), changed.partition());
         var state = partition(partition, changed);
         check(
                 changed.partitionEpoch() == state.partitionEpoch() + 1,
@@ -184,19 +184,19 @@ final class RecordReplay {
     }
 
     private void moveReplica(ReplicaDirectoryChanged changed) {
-        var partition = new TopicPartition(changed.topicId(), changed.partition());
+        var partition = new TopicIdPartition(changed.topicId(), changed.partition());
         var state = partition(partition, changed);
         putPartition(partition, state.withDirectory(changed.nodeId(), changed.directoryId()));
     }
 
     private void deleteRecords(RecordsDeleted change) {
-        var partition = new TopicPartition(change.topicId(), change.partition());
+        var partition = new TopicIdPartition(change.topicId(), change.partition());
         var state = partition(partition, change);
         check(change.deleted().isBeyond(state.deleted()), "deleted before", change);
         putPartition(partition, state.withDeleted(change.deleted()));
     }
 
-    private void putPartition(TopicPartition partition, PartitionState state) {
+    private void putPartition(TopicIdPartition partition, PartitionState state) {
         var topic = topic(partition.topicId(), partition);
         var partitions = topic.partitions().with(partition.partition(), state);
         topics =
@@ -301,7 +301,7 @@ final class RecordReplay {
         return topic;
     }
 
-    private PartitionState partition(TopicPartition partition, Object record) {
+    private PartitionState partition(TopicIdPartition partition, Object record) {
         var topic = topic(partition.topicId(), record);
         check(partition.partition() < topic.partitions().size(), "unknown partition", record);
         return topic.partitions().get(partition.partition());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import org.pcollections.PSortedMap;
@@ -33,7 +33,7 @@ public record TopicsImage(
     }
 
     /// The state of one partition.
-    public Optional<PartitionState> partition(TopicPartition partition) {
+    public Optional<PartitionState> partition(TopicIdPartition partition) {
         return topic(partition.topicId())
                 .filter(topic -> partition.partition() >= 0)
                 .filter(topic -> partition.partition() < topic.partitions().size())

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What the cluster calls its parts: topics, partitions, addresses, whose a setting is.
+/// What the cluster calls its parts: topics, addresses, whose a setting is.
 @NullMarked
 package dev.weir.metadata.name;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.name.Checks;
 
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ public record PartitionState(
         int partitionEpoch,
         boolean fsyncUnproven,
         int uncleanEpoch,
-        DeletedRecords deleted) {
+        DeletionBoundary deleted) {
 
     /// Copies the lists and refuses what breaks the invariant.
     public PartitionState {
@@ -78,7 +79,7 @@ public record PartitionState(
             int leaderEpoch,
             int partitionEpoch,
             boolean fsyncUnproven,
-            DeletedRecords deleted) {
+            DeletionBoundary deleted) {
         this(
                 replicas,
                 directories,
@@ -128,7 +129,7 @@ public record PartitionState(
     }
 
     /// This partition with more records deleted.
-    public PartitionState withDeleted(DeletedRecords next) {
+    public PartitionState withDeleted(DeletionBoundary next) {
         return new PartitionState(
                 replicas,
                 directories,

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.name.Checks;
 
 import java.util.UUID;
 
 /// Somebody had records of a partition deleted. It leaves epochs alone, and applies only if it is
-/// [beyond][DeletedRecords#isBeyond] what was deleted before.
+/// [beyond][DeletionBoundary#isBeyond] what was deleted before.
 ///
 /// @param topicId the topic's id
 /// @param partition index within the topic
 /// @param deleted all that is deleted from now on
-public record RecordsDeleted(UUID topicId, int partition, DeletedRecords deleted)
+public record RecordsDeleted(UUID topicId, int partition, DeletionBoundary deleted)
         implements MetadataRecord {
 
     /// Refuses a negative index.

@@ -4,16 +4,16 @@ package dev.weir.metadata.image;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.name.ConfigScope;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
@@ -118,13 +118,13 @@ class ClusterImageTest {
         assertContradicts(image, deleted(101, 4));
         assertThat(image.with(List.of(deleted(101, 5))).topics().all())
                 .extracting(topic -> topic.partitions().getFirst())
-                .containsExactly(Samples.partition().withDeleted(new DeletedRecords(101, 5)));
+                .containsExactly(Samples.partition().withDeleted(new DeletionBoundary(101, 5)));
         // After an unclean election lower offsets are written again, and may be deleted again.
         image.with(List.of(deleted(60, 6)));
     }
 
     private static RecordsDeleted deleted(long endOffset, int leaderEpoch) {
-        return new RecordsDeleted(Samples.TOPIC, 0, new DeletedRecords(endOffset, leaderEpoch));
+        return new RecordsDeleted(Samples.TOPIC, 0, new DeletionBoundary(endOffset, leaderEpoch));
     }
 
     @Test
@@ -164,7 +164,7 @@ class ClusterImageTest {
         // Then
         assertThat(created.createdTopics()).containsExactly(Samples.TOPIC);
         assertThat(created.changedPartitions())
-                .containsExactly(new TopicPartition(Samples.TOPIC, 0));
+                .containsExactly(new TopicIdPartition(Samples.TOPIC, 0));
         assertThat(created.changedConfigs()).containsExactly(scope);
         assertThat(created.changedBrokers()).containsExactly(5);
         assertThat(created.featuresChanged()).isTrue();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
@@ -12,7 +13,6 @@ import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
@@ -129,7 +129,7 @@ final class RandomHistory {
                 0,
                 0,
                 random.nextBoolean(),
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
     private Optional<TopicImage> someTopic(ClusterImage on) {
@@ -169,7 +169,7 @@ final class RandomHistory {
                                     new RecordsDeleted(
                                             topic.topicId(),
                                             0,
-                                            new DeletedRecords(end, state.leaderEpoch())));
+                                            new DeletionBoundary(end, state.leaderEpoch())));
                         });
     }
 

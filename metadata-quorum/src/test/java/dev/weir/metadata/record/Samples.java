@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
 
@@ -30,7 +31,7 @@ public final class Samples {
                 7,
                 9,
                 true,
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
     public static BrokerRegistration registration() {
@@ -54,7 +55,7 @@ public final class Samples {
                 new TopicDeleted(TOPIC),
                 new PartitionCreated(TOPIC, 0, partition()),
                 new PartitionCreated(
-                        TOPIC, 0, partition().withDeleted(new DeletedRecords(1_000, 6))),
+                        TOPIC, 0, partition().withDeleted(new DeletionBoundary(1_000, 6))),
                 PartitionChanged.to(TOPIC, 1, partition()),
                 new ReplicaDirectoryChanged(TOPIC, 2, 3, DIRECTORY),
                 new ConfigSet(new ConfigScope.Cluster(), "segment.ms", "5"),
@@ -68,6 +69,6 @@ public final class Samples {
                 new DirectoryFailed(9, DIRECTORY),
                 new DirectoryRestored(10, DIRECTORY),
                 new ProducerIdsAllocated(11_000, 1_000),
-                new RecordsDeleted(TOPIC, 3, new DeletedRecords(2_000, 7)));
+                new RecordsDeleted(TOPIC, 3, new DeletionBoundary(2_000, 7)));
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.DeletionBoundary;
+
 import java.util.List;
 import java.util.Optional;
 
@@ -26,7 +28,7 @@ public record Assignment(
         List<Integer> elr,
         boolean fsyncUnproven,
         int uncleanEpoch,
-        Deletion deletion) {
+        DeletionBoundary deletion) {
 
     /// No node leads: the partition is offline.
     public static final int NO_LEADER = -1;
@@ -58,7 +60,7 @@ public record Assignment(
             List<Integer> isr,
             List<Integer> elr,
             boolean fsyncUnproven,
-            Deletion deletion) {
+            DeletionBoundary deletion) {
         this(leaderId, leaderEpoch, partitionEpoch, replicas, isr, elr, fsyncUnproven, 0, deletion);
     }
 

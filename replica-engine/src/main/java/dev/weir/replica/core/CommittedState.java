@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.log.epoch.LeaderEpochHistory;
+
 import java.util.List;
 import java.util.Optional;
 
@@ -20,7 +23,7 @@ final class CommittedState {
     private List<Integer> elr = List.of();
     private boolean fsyncUnproven;
     private int uncleanEpoch;
-    private Deletion deletion = Deletion.NONE;
+    private DeletionBoundary deletion = DeletionBoundary.NONE;
 
     /// How often an image has said something else of the nodes that have a replica.
     private int replicaChanges;
@@ -64,8 +67,26 @@ final class CommittedState {
         return uncleanEpoch;
     }
 
-    Deletion deletion() {
+    DeletionBoundary deletion() {
         return deletion;
+    }
+
+    /// Returns the offset, exclusive, up to which a boundary deletes the records of a log. After an
+    /// unclean election a later epoch may have written below the boundary; its records are kept.
+    ///
+    /// @param epochs the leader epochs of the log
+    /// @param logEnd the log end offset, exclusive
+    static long deletedEndOffset(
+            DeletionBoundary deletion, LeaderEpochHistory epochs, long logEnd) {
+        var end = Math.min(deletion.endOffset(), logEnd);
+        var entries = epochs.entries();
+        for (int i = entries.size() - 1; end > 0 && i >= 0; i--) {
+            if (entries.get(i).leaderEpoch() <= deletion.leaderEpoch()) {
+                break;
+            }
+            end = Math.min(end, entries.get(i).startOffset());
+        }
+        return end;
     }
 
     int replicaChanges() {

@@ -130,7 +130,8 @@ public final class PartitionReplica {
     }
 
     private long deletedEnd() {
-        return committed.deletion().endIn(context.log().epochs(), ends.appended());
+        return CommittedState.deletedEndOffset(
+                committed.deletion(), context.log().epochs(), ends.appended());
     }
 
     /// Exclusive end of what may be removed from the log's start: it is committed, and on the

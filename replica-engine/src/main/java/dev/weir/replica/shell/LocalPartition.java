@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.Compaction;
 import dev.weir.log.producer.ActiveProducer;
@@ -111,7 +111,7 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
-    public PartitionId id() {
+    public TopicIdPartition id() {
         return log.partition();
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogSlice;
-import dev.weir.log.PartitionId;
 import dev.weir.log.recovery.LogScrub;
 import dev.weir.record.BatchCheck;
 import dev.weir.record.BatchValidator;
@@ -22,11 +22,11 @@ import java.util.function.Supplier;
 /// **Threading:** any thread.
 final class OtherCopies implements LogScrub.Copies {
 
-    private final PartitionId partition;
+    private final TopicIdPartition partition;
     private final ReplicaLinks links;
     private final Supplier<ReplicaView> view;
 
-    OtherCopies(PartitionId partition, ReplicaLinks links, Supplier<ReplicaView> view) {
+    OtherCopies(TopicIdPartition partition, ReplicaLinks links, Supplier<ReplicaView> view) {
         this.partition = partition;
         this.links = links;
         this.view = view;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.replica.core.ProduceOutcome;
 
 import org.slf4j.Logger;
@@ -22,12 +22,12 @@ final class Room {
 
     private static final long NEVER = Long.MIN_VALUE;
 
-    private final PartitionId partition;
+    private final TopicIdPartition partition;
 
     /// When an append was refused last, monotonic; [#NEVER] since one was not.
     private volatile long refusedMs = NEVER;
 
-    Room(PartitionId partition) {
+    Room(TopicIdPartition partition) {
         this.partition = partition;
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaMessage;
@@ -16,12 +16,12 @@ import java.util.ArrayDeque;
 /// **Threading:** the partition's turn.
 final class TurnEffects {
 
-    private final PartitionId partition;
+    private final TopicIdPartition partition;
     private final PartitionPorts ports;
     private final ArrayDeque<ReplicaEffect> effects = new ArrayDeque<>(1);
     private @Nullable PartitionReader reader;
 
-    TurnEffects(PartitionId partition, PartitionPorts ports) {
+    TurnEffects(TopicIdPartition partition, PartitionPorts ports) {
         this.partition = partition;
         this.ports = ports;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.replica.clock.ClockWatch;
 import dev.weir.turns.NamedThreads;
 
@@ -46,7 +46,7 @@ public final class DataDirectories implements AutoCloseable {
             List<DataDirectory> open,
             FurtherDirectories.Offline offline,
             KnownDirectories known,
-            ConcurrentHashMap<PartitionId, UUID> homes) {
+            ConcurrentHashMap<TopicIdPartition, UUID> homes) {
         this.main = open.getFirst();
         this.open = List.copyOf(open);
         this.offline = offline;
@@ -79,7 +79,7 @@ public final class DataDirectories implements AutoCloseable {
             List<Path> logDirs,
             DirectoryPorts ports,
             DirectoryOpener opener) {
-        var homes = new ConcurrentHashMap<PartitionId, UUID>();
+        var homes = new ConcurrentHashMap<TopicIdPartition, UUID>();
         var shared = config.withBudgets(config.budgets().sharedBy(1 + logDirs.size()));
         var main =
                 opener.open(
@@ -146,7 +146,7 @@ public final class DataDirectories implements AutoCloseable {
     /// Durable on return.
     ///
     /// @throws LogException if a disk fails
-    public void deleteOrphan(PartitionId id) {
+    public void deleteOrphan(TopicIdPartition id) {
         open.forEach(one -> one.strays().deleteOrphan(id));
     }
 

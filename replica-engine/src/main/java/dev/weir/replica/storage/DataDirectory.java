@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.checkpoint.DirectoryIdentity;
@@ -112,7 +112,7 @@ public final class DataDirectory implements AutoCloseable {
     /// Whether the last round of checkpoints found no partition. Owned by the rounds.
     private boolean isCheckpointed;
 
-    private volatile Map<PartitionId, Long> highWatermarksWritten = Map.of();
+    private volatile Map<TopicIdPartition, Long> highWatermarksWritten = Map.of();
     private final AtomicBoolean confirmed = new AtomicBoolean();
     private volatile long registrationOffset;
     private volatile long followedOffset;
@@ -250,7 +250,7 @@ public final class DataDirectory implements AutoCloseable {
     /// partition, also a quarantined or deleted one, or a state file. The lock file is excluded.
     public static boolean isOwnEntry(String name) {
         int dot = name.indexOf('.');
-        return PartitionId.ofDirectoryName(dot < 0 ? name : name.substring(0, dot)).isPresent()
+        return TopicIdPartition.ofDirectoryName(dot < 0 ? name : name.substring(0, dot)).isPresent()
                 || OWN_FILES.stream()
                         .anyMatch(
                                 file ->

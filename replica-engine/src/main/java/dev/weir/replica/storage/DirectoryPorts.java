@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.PartitionPorts;
 
 import java.util.UUID;
@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 public record DirectoryPorts(
         PartitionPorts partitions,
         Consumer<UUID> onFailed,
-        Predicate<PartitionId> inOtherDirectory) {
+        Predicate<TopicIdPartition> inOtherDirectory) {
 
     /// Leads nowhere: enough for partitions with one replica.
     public static final DirectoryPorts NONE = new DirectoryPorts(PartitionPorts.NONE, _ -> {});

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
@@ -56,26 +56,28 @@ final class LocalPartitions implements PartitionRegistry {
     private final Executor recovery;
 
     /// As the checkpoint had them at the start; without those whose files are gone.
-    private final ConcurrentHashMap<PartitionId, Long> highWatermarks;
+    private final ConcurrentHashMap<TopicIdPartition, Long> highWatermarks;
 
-    private final ConcurrentHashMap<PartitionId, Partition> open = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<TopicIdPartition, Partition> open = new ConcurrentHashMap<>();
 
     /// What was last applied, to tell a change from a repetition. Owned by who applies.
-    private final HashMap<PartitionId, ReplicaChange.Assigned> assigned = new HashMap<>();
+    private final HashMap<TopicIdPartition, ReplicaChange.Assigned> assigned = new HashMap<>();
 
     /// Removals that may be under way. Owned by who applies.
-    private final HashMap<PartitionId, CompletableFuture<Void>> removals = new HashMap<>();
+    private final HashMap<TopicIdPartition, CompletableFuture<Void>> removals = new HashMap<>();
 
     /// Those that could not be opened for want of something that may be there later, and how they
     /// are to be opened then.
-    private final ConcurrentHashMap<PartitionId, RecoveryMode> wanting = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> wanting =
+            new ConcurrentHashMap<>();
 
     /// Those whose logs are damaged, and how they were to be opened. They begin anew as soon as an
     /// image says that others have everything.
-    private final ConcurrentHashMap<PartitionId, RecoveryMode> damaged = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> damaged =
+            new ConcurrentHashMap<>();
 
     /// Offline partitions to open once this node is not their leader. Guarded by `applying`.
-    private final Set<PartitionId> resigning = new HashSet<>();
+    private final Set<TopicIdPartition> resigning = new HashSet<>();
 
     private final Quarantine quarantine;
     private final LogRepairs repairs;
@@ -103,7 +105,7 @@ final class LocalPartitions implements PartitionRegistry {
     private volatile boolean isFollowing;
 
     /// Partitions that had files when the first image was applied. Owned by who applies.
-    private Set<PartitionId> filesAtStart = Set.of();
+    private Set<TopicIdPartition> filesAtStart = Set.of();
 
     /// Whether a log could not be opened.
     private volatile boolean isOneOffline;
@@ -115,7 +117,7 @@ final class LocalPartitions implements PartitionRegistry {
             LogDirectory directory,
             PartitionServices services,
             Executor recovery,
-            Map<PartitionId, Long> highWatermarks,
+            Map<TopicIdPartition, Long> highWatermarks,
             Strays strays,
             Runnable onOpened) {
         this.directory = directory;
@@ -133,7 +135,7 @@ final class LocalPartitions implements PartitionRegistry {
     }
 
     @Override
-    public Optional<ReplicaSalvage> salvage(PartitionId id) {
+    public Optional<ReplicaSalvage> salvage(TopicIdPartition id) {
         return find(id).map(_ -> repairs.salvage(id));
     }
 
@@ -142,7 +144,7 @@ final class LocalPartitions implements PartitionRegistry {
     }
 
     @Override
-    public Optional<Partition> find(PartitionId id) {
+    public Optional<Partition> find(TopicIdPartition id) {
         return Optional.ofNullable(open.get(id));
     }
 
@@ -252,7 +254,7 @@ final class LocalPartitions implements PartitionRegistry {
                                     next, unproven ? afterFailure(next) : RecoveryMode.KEEP_ALL);
                         });
             }
-            case ReplicaChange.Removed(PartitionId id) -> {
+            case ReplicaChange.Removed(TopicIdPartition id) -> {
                 assigned.remove(id);
                 wanting.remove(id);
                 damaged.remove(id);
@@ -285,7 +287,7 @@ final class LocalPartitions implements PartitionRegistry {
         onOpened.run();
     }
 
-    private void publish(PartitionId id, Partition opened) {
+    private void publish(TopicIdPartition id, Partition opened) {
         open.put(id, opened);
         changes.incrementAndGet();
     }
@@ -417,7 +419,7 @@ final class LocalPartitions implements PartitionRegistry {
 
     /// Opens an offline partition as soon as this node is not its leader. A leader must not resume
     /// in the same epoch, because it has forgotten the ISR changes that it proposed.
-    void reopenAsFollower(PartitionId id) {
+    void reopenAsFollower(TopicIdPartition id) {
         applying.lock();
         try {
             var next = assigned.get(id);
@@ -441,7 +443,7 @@ final class LocalPartitions implements PartitionRegistry {
     }
 
     /// Runs an action between two images, if the partition has had no leader since an epoch.
-    ReplicaChange.Assigned whileLeaderless(PartitionId id, int leaderEpoch, Runnable action) {
+    ReplicaChange.Assigned whileLeaderless(TopicIdPartition id, int leaderEpoch, Runnable action) {
         applying.lock();
         try {
             var next = assigned.get(id);
@@ -473,7 +475,7 @@ final class LocalPartitions implements PartitionRegistry {
     }
 
     /// Closes a partition and removes its files, without anybody waiting for it.
-    private CompletableFuture<Void> remove(PartitionId id) {
+    private CompletableFuture<Void> remove(TopicIdPartition id) {
         var last = open.remove(id);
         changes.incrementAndGet();
         var closed =
@@ -504,7 +506,7 @@ final class LocalPartitions implements PartitionRegistry {
                 : CompletableFuture.completedFuture(null);
     }
 
-    private void delete(PartitionId id) {
+    private void delete(TopicIdPartition id) {
         try {
             directory.delete(id);
         } catch (LogException e) {
@@ -550,13 +552,13 @@ final class LocalPartitions implements PartitionRegistry {
         }
     }
 
-    long lastHighWatermark(PartitionId id) {
+    long lastHighWatermark(TopicIdPartition id) {
         return highWatermarks.getOrDefault(id, 0L);
     }
 
     /// High watermarks of all partitions that are open, and those last known of the others.
-    Map<PartitionId, Long> highWatermarks() {
-        var now = new HashMap<PartitionId, Long>();
+    Map<TopicIdPartition, Long> highWatermarks() {
+        var now = new HashMap<TopicIdPartition, Long>();
         locals().forEach(partition -> now.put(partition.id(), partition.highWatermark()));
         var others = new HashMap<>(highWatermarks);
         others.keySet().removeAll(now.keySet());

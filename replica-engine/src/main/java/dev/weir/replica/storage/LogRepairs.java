@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.salvage.IntactLog;
 import dev.weir.log.salvage.LogRebuild;
@@ -51,7 +51,7 @@ final class LogRepairs implements AutoCloseable {
     private final Set<LocalPartition> restoring = ConcurrentHashMap.newKeySet();
 
     /// The last scans, oldest first. Guarded by itself.
-    private final LinkedHashMap<PartitionId, List<IntactLog>> scans = new LinkedHashMap<>();
+    private final LinkedHashMap<TopicIdPartition, List<IntactLog>> scans = new LinkedHashMap<>();
 
     private int nextToCheck;
     private volatile boolean isClosed;
@@ -102,7 +102,7 @@ final class LogRepairs implements AutoCloseable {
         }
     }
 
-    private static void restore(PartitionId id, Runnable restore) {
+    private static void restore(TopicIdPartition id, Runnable restore) {
         try {
             restore.run();
             LOG.atWarn()
@@ -124,7 +124,7 @@ final class LogRepairs implements AutoCloseable {
     }
 
     /// Returns the salvage steps of a partition of this directory.
-    ReplicaSalvage salvage(PartitionId id) {
+    ReplicaSalvage salvage(TopicIdPartition id) {
         return new ReplicaSalvage() {
             @Override
             public CompletableFuture<Scan> scan() {
@@ -163,7 +163,7 @@ final class LogRepairs implements AutoCloseable {
         };
     }
 
-    private ReplicaSalvage.Scan scanFiles(PartitionId id) {
+    private ReplicaSalvage.Scan scanFiles(TopicIdPartition id) {
         var fault = partitions.find(id).flatMap(Partition::fault).orElse(null);
         var logs = directory.scanIntact(id, partitions.lastHighWatermark(id), this::checkOpen);
         synchronized (scans) {
@@ -177,7 +177,7 @@ final class LogRepairs implements AutoCloseable {
                 logs.stream().map(IntactLog::summary).toList());
     }
 
-    private List<IntactLog> lastScan(PartitionId id) {
+    private List<IntactLog> lastScan(TopicIdPartition id) {
         synchronized (scans) {
             var logs = scans.get(id);
             if (logs == null) {
@@ -188,7 +188,10 @@ final class LogRepairs implements AutoCloseable {
     }
 
     private void rebuildLog(
-            PartitionId id, int leaderEpoch, SalvagePlan plan, LogRebuild.RemoteReader remote) {
+            TopicIdPartition id,
+            int leaderEpoch,
+            SalvagePlan plan,
+            LogRebuild.RemoteReader remote) {
         var logs = lastScan(id);
         var config = partitions.whileLeaderless(id, leaderEpoch, () -> {}).logConfig();
         if (partitions.find(id).orElse(null) instanceof LocalPartition open) {
@@ -224,7 +227,7 @@ final class LogRepairs implements AutoCloseable {
         }
     }
 
-    private void install(PartitionId id, LogRebuild staged) {
+    private void install(TopicIdPartition id, LogRebuild staged) {
         checkOpen();
         synchronized (scans) {
             scans.remove(id);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.CheckpointFile;
 
 import java.nio.ByteBuffer;
@@ -17,7 +17,7 @@ import java.util.UUID;
 /// @param metadataId the id of the metadata log
 /// @param offset a metadata offset at or after the last assignment of a new partition
 /// @param orphans partitions that were created under other metadata
-record MetadataOrigin(UUID metadataId, long offset, Set<PartitionId> orphans) {
+record MetadataOrigin(UUID metadataId, long offset, Set<TopicIdPartition> orphans) {
 
     static final String FILE = "metadata-origin";
 
@@ -33,10 +33,10 @@ record MetadataOrigin(UUID metadataId, long offset, Set<PartitionId> orphans) {
         }
         var metadataId = new UUID(payload.getLong(), payload.getLong());
         long offset = payload.getLong();
-        var orphans = new TreeSet<PartitionId>();
+        var orphans = new TreeSet<TopicIdPartition>();
         while (payload.hasRemaining()) {
             orphans.add(
-                    new PartitionId(
+                    TopicIdPartition.validated(
                             new UUID(payload.getLong(), payload.getLong()), payload.getInt()));
         }
         return Optional.of(new MetadataOrigin(metadataId, offset, orphans));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
@@ -31,12 +31,12 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// @param reason for people
 /// @param isLost whether files of the log are missing or corrupt
-record OfflinePartition(PartitionId id, Assignment assignment, String reason, boolean isLost)
+record OfflinePartition(TopicIdPartition id, Assignment assignment, String reason, boolean isLost)
         implements Partition {
 
     private static final PendingFetch OVER = () -> false;
 
-    OfflinePartition(PartitionId id, Assignment assignment, String reason) {
+    OfflinePartition(TopicIdPartition id, Assignment assignment, String reason) {
         this(id, assignment, reason, false);
     }
 

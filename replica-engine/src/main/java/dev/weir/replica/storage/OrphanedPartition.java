@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import java.nio.file.Path;
 
@@ -10,4 +10,4 @@ import java.nio.file.Path;
 ///
 /// @param id the topic's id and the partition number
 /// @param path the partition's directory
-public record OrphanedPartition(PartitionId id, Path path) {}
+public record OrphanedPartition(TopicIdPartition id, Path path) {}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
 
@@ -17,7 +17,7 @@ import java.util.UUID;
 public interface PartitionRegistry {
 
     /// The open partition of this id; empty if this node has none.
-    Optional<Partition> find(PartitionId id);
+    Optional<Partition> find(TopicIdPartition id);
 
     /// All open partitions, in no order.
     Collection<Partition> all();
@@ -31,7 +31,7 @@ public interface PartitionRegistry {
     void apply(long metadataOffset, List<ReplicaChange> changes);
 
     /// Returns the salvage steps of a partition, or empty if it is in no usable directory here.
-    default Optional<ReplicaSalvage> salvage(PartitionId id) {
+    default Optional<ReplicaSalvage> salvage(TopicIdPartition id) {
         return Optional.empty();
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.PartitionStatus;
@@ -28,7 +28,7 @@ final class Quarantine {
 
     private final LogDirectory directory;
     private final PartitionServices services;
-    private final Set<PartitionId> refilling = ConcurrentHashMap.newKeySet();
+    private final Set<TopicIdPartition> refilling = ConcurrentHashMap.newKeySet();
 
     Quarantine(LogDirectory directory, PartitionServices services) {
         this.directory = directory;
@@ -97,7 +97,7 @@ final class Quarantine {
     }
 
     /// The log was rebuilt from everything that is intact, including the quarantined files.
-    void salvaged(PartitionId id) {
+    void salvaged(TopicIdPartition id) {
         refilling.remove(id);
     }
 

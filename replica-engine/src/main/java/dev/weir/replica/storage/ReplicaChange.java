@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.replica.core.Assignment;
 import dev.weir.replica.core.PartitionConfig;
 
@@ -10,15 +10,15 @@ import dev.weir.replica.core.PartitionConfig;
 public sealed interface ReplicaChange {
 
     /// Which partition changed.
-    PartitionId id();
+    TopicIdPartition id();
 
     /// The partition is this node's, new or changed in any way. Applying the same one twice changes
     /// nothing.
     record Assigned(
-            PartitionId id, Assignment assignment, PartitionConfig config, LogConfig logConfig)
+            TopicIdPartition id, Assignment assignment, PartitionConfig config, LogConfig logConfig)
             implements ReplicaChange {}
 
     /// The partition is no longer this node's: its topic was deleted or it moved away. Its files
     /// are renamed at once and deleted in the background.
-    record Removed(PartitionId id) implements ReplicaChange {}
+    record Removed(TopicIdPartition id) implements ReplicaChange {}
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.FetchCommand;
@@ -172,7 +172,7 @@ final class RestingPartition implements Partition {
     }
 
     @Override
-    public PartitionId id() {
+    public TopicIdPartition id() {
         return assigned.id();
     }
 

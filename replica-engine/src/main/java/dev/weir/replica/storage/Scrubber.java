@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.recovery.LogScrub;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.turns.NamedThreads;
@@ -62,7 +62,7 @@ public final class Scrubber implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(new NamedThreads("scrub"));
     private final OnDemandTask mending;
     private final ConcurrentHashMap<Place, Seen> seen = new ConcurrentHashMap<>();
-    private final HashMap<PartitionId, Long> notBeforeMs = new HashMap<>();
+    private final HashMap<TopicIdPartition, Long> notBeforeMs = new HashMap<>();
     private final ConcurrentHashMap<Place, Integer> unmended = new ConcurrentHashMap<>();
     private final LongAdder lookedAtBytes = new LongAdder();
     private final LongAdder damagedParts = new LongAdder();
@@ -79,7 +79,7 @@ public final class Scrubber implements AutoCloseable {
         public static final Rate DEFAULT = new Rate(4L << 20, TimeUnit.DAYS.toMillis(7));
     }
 
-    private record Place(PartitionId partition, long baseOffset) {}
+    private record Place(TopicIdPartition partition, long baseOffset) {}
 
     /// @param sinceMs when it was first known, or last looked at
     private record Seen(long sinceMs, boolean isLookedAt) {}

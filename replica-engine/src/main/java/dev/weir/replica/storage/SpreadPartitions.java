@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.Assignment;
@@ -34,10 +34,11 @@ final class SpreadPartitions implements PartitionRegistry {
     private final Map<UUID, String> offline;
 
     /// Directory of each replica. Changed by who applies.
-    private final Map<PartitionId, UUID> homes;
+    private final Map<TopicIdPartition, UUID> homes;
 
     /// Replicas in directories that are not open. Changed by who applies.
-    private final ConcurrentHashMap<PartitionId, Partition> unavailable = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<TopicIdPartition, Partition> unavailable =
+            new ConcurrentHashMap<>();
 
     private boolean isFollowing;
 
@@ -48,7 +49,7 @@ final class SpreadPartitions implements PartitionRegistry {
             int nodeId,
             Map<UUID, PartitionRegistry> directories,
             Map<UUID, String> offline,
-            ConcurrentHashMap<PartitionId, UUID> homes) {
+            ConcurrentHashMap<TopicIdPartition, UUID> homes) {
         this.nodeId = nodeId;
         this.directories = new LinkedHashMap<>(directories);
         this.offline = Map.copyOf(offline);
@@ -56,7 +57,7 @@ final class SpreadPartitions implements PartitionRegistry {
     }
 
     @Override
-    public Optional<Partition> find(PartitionId id) {
+    public Optional<Partition> find(TopicIdPartition id) {
         for (var directory : directories.values()) {
             var found = directory.find(id);
             if (found.isPresent()) {
@@ -67,7 +68,7 @@ final class SpreadPartitions implements PartitionRegistry {
     }
 
     @Override
-    public Optional<ReplicaSalvage> salvage(PartitionId id) {
+    public Optional<ReplicaSalvage> salvage(TopicIdPartition id) {
         return directories.values().stream().flatMap(one -> one.salvage(id).stream()).findFirst();
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.replica.Clocks;
 
 import org.slf4j.Logger;
@@ -38,12 +38,12 @@ final class Strays {
 
     private final LogDirectory directory;
     private final Clocks clocks;
-    private final Predicate<PartitionId> inOtherDirectory;
-    private final HashMap<PartitionId, Long> firstSeenMs = new HashMap<>();
+    private final Predicate<TopicIdPartition> inOtherDirectory;
+    private final HashMap<TopicIdPartition, Long> firstSeenMs = new HashMap<>();
     private boolean looked;
 
     /// The strays that are never removed automatically; meaningful once `isClassified`.
-    private final TreeSet<PartitionId> orphans = new TreeSet<>();
+    private final TreeSet<TopicIdPartition> orphans = new TreeSet<>();
 
     private boolean isClassified;
 
@@ -56,14 +56,14 @@ final class Strays {
     private OptionalInt recordedHash = OptionalInt.empty();
 
     /// @param inOtherDirectory whether the node has the partition, but not in this directory
-    Strays(LogDirectory directory, Clocks clocks, Predicate<PartitionId> inOtherDirectory) {
+    Strays(LogDirectory directory, Clocks clocks, Predicate<TopicIdPartition> inOtherDirectory) {
         this.directory = directory;
         this.clocks = clocks;
         this.inOtherDirectory = inOtherDirectory;
     }
 
     /// Partitions that have files here; none where the disk does not say.
-    Set<PartitionId> onDisk() {
+    Set<TopicIdPartition> onDisk() {
         try {
             return Set.copyOf(directory.partitions());
         } catch (LogException e) {
@@ -79,7 +79,7 @@ final class Strays {
     ///
     /// @param assigned all partitions that it gives this node
     /// @param metadataOffset the offset of that image
-    synchronized void seen(Set<PartitionId> assigned, long metadataOffset) {
+    synchronized void seen(Set<TopicIdPartition> assigned, long metadataOffset) {
         if (!looked) {
             looked = true;
             for (var id : onDisk()) {
@@ -122,7 +122,7 @@ final class Strays {
         classify(metadataId, registrationOffset);
         int hash;
         long originOffset;
-        Set<PartitionId> kept;
+        Set<TopicIdPartition> kept;
         synchronized (this) {
             hash = assignedHash;
             // The supplier learns of an image only after its assignments were passed to seen().
@@ -159,7 +159,7 @@ final class Strays {
     }
 
     /// Whether a partition is an orphan, or it is not yet known which partitions are.
-    synchronized boolean mayBeOrphan(PartitionId id) {
+    synchronized boolean mayBeOrphan(TopicIdPartition id) {
         return !isClassified || orphans.contains(id);
     }
 
@@ -173,7 +173,7 @@ final class Strays {
     /// Deletes the partition if it is an orphan of this directory. Durable on return.
     ///
     /// @throws LogException if the disk fails
-    synchronized void deleteOrphan(PartitionId id) {
+    synchronized void deleteOrphan(TopicIdPartition id) {
         if (orphans.contains(id)) {
             directory.delete(id);
             orphans.remove(id);
@@ -197,7 +197,7 @@ final class Strays {
                                         && remove(stray.getKey()));
     }
 
-    private boolean remove(PartitionId id) {
+    private boolean remove(TopicIdPartition id) {
         try {
             directory.delete(id);
             LOG.atInfo().addKeyValue("partition", id).log("Stray files removed");

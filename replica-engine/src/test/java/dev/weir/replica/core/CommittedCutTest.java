@@ -9,6 +9,7 @@ import static dev.weir.replica.core.ReplicaHarness.incarnation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.Entry;
 
@@ -47,7 +48,7 @@ class CommittedCutTest {
                         List.of(),
                         false,
                         uncleanEpoch,
-                        Deletion.NONE),
+                        DeletionBoundary.NONE),
                 config(Durability.FSYNC, 1));
         return follower.sent(ReplicaMessage.OpenSession.class).getLast().session();
     }

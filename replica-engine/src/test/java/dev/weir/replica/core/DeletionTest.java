@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import static dev.weir.replica.core.CommittedState.deletedEndOffset;
 import static dev.weir.replica.core.ReplicaHarness.NODE;
 import static dev.weir.replica.core.ReplicaHarness.OTHER;
 import static dev.weir.replica.core.ReplicaHarness.alone;
@@ -10,6 +11,7 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
 
 import org.junit.jupiter.api.Test;
@@ -24,7 +26,8 @@ class DeletionTest {
     private static final LeaderEpochHistory EPOCHS =
             LeaderEpochHistory.empty().assign(1, 0).assign(3, 40).assign(5, 60);
 
-    private static void delete(ReplicaHarness replica, Assignment assignment, Deletion deletion) {
+    private static void delete(
+            ReplicaHarness replica, Assignment assignment, DeletionBoundary deletion) {
         replica.image(
                 new Assignment(
                         assignment.leaderId(),
@@ -48,7 +51,7 @@ class DeletionTest {
         replica.produce("a", plain(10), Acks.ALL);
         replica.flush();
 
-        delete(replica, alone(1), new Deletion(7, 1));
+        delete(replica, alone(1), new DeletionBoundary(7, 1));
 
         assertThat(replica.replica.view().startOffset(0)).isEqualTo(7);
         assertThat(replica.replica.view().startOffset(8)).as("retention goes on").isEqualTo(8);
@@ -62,7 +65,7 @@ class DeletionTest {
         var replica = new ReplicaHarness(new LogState(0, 10, 10, 1, 2), ReplicaLimits.DEFAULT);
 
         // when
-        delete(replica, assignment(NODE, 2, 2, BOTH, BOTH), new Deletion(7, 1));
+        delete(replica, assignment(NODE, 2, 2, BOTH, BOTH), new DeletionBoundary(7, 1));
 
         // then
         assertThat(replica.highWatermark()).isEqualTo(7);
@@ -73,13 +76,13 @@ class DeletionTest {
     void recordsThatALaterLeaderWritesBelowStay() {
         // given: an unclean election chose a log that ends below the deletion
         var replica = new ReplicaHarness(new LogState(0, 4, 4, 1, 0), ReplicaLimits.DEFAULT);
-        delete(replica, alone(2), new Deletion(7, 1));
+        delete(replica, alone(2), new DeletionBoundary(7, 1));
         assertThat(replica.replica.view().startOffset(0)).isEqualTo(4);
 
         // when
         replica.produce("new", plain(5), Acks.ALL);
         replica.flush();
-        delete(replica, alone(2), new Deletion(7, 1));
+        delete(replica, alone(2), new DeletionBoundary(7, 1));
 
         // then
         assertThat(replica.receipt("new").baseOffset()).isEqualTo(4);
@@ -89,12 +92,12 @@ class DeletionTest {
 
     @Test
     void endsWhereTheFirstLaterEpochBegins() {
-        assertThat(new Deletion(50, 5).endIn(EPOCHS, 90)).isEqualTo(50);
-        assertThat(new Deletion(50, 4).endIn(EPOCHS, 90)).isEqualTo(50);
-        assertThat(new Deletion(50, 2).endIn(EPOCHS, 90)).isEqualTo(40);
-        assertThat(new Deletion(99, 2).endIn(EPOCHS, 90)).isEqualTo(40);
-        assertThat(new Deletion(99, 5).endIn(EPOCHS, 90)).isEqualTo(90);
-        assertThat(new Deletion(50, 0).endIn(EPOCHS, 90)).isZero();
-        assertThat(Deletion.NONE.endIn(EPOCHS, 90)).isZero();
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 5), EPOCHS, 90)).isEqualTo(50);
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 4), EPOCHS, 90)).isEqualTo(50);
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 2), EPOCHS, 90)).isEqualTo(40);
+        assertThat(deletedEndOffset(new DeletionBoundary(99, 2), EPOCHS, 90)).isEqualTo(40);
+        assertThat(deletedEndOffset(new DeletionBoundary(99, 5), EPOCHS, 90)).isEqualTo(90);
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 0), EPOCHS, 90)).isZero();
+        assertThat(deletedEndOffset(DeletionBoundary.NONE, EPOCHS, 90)).isZero();
     }
 }

@@ -9,6 +9,8 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +33,7 @@ class FsyncProofTest {
                 List.of(NODE, OTHER),
                 List.of(3),
                 unproven,
-                Deletion.NONE);
+                DeletionBoundary.NONE);
     }
 
     @BeforeEach
@@ -167,7 +169,7 @@ class FsyncProofTest {
                         List.of(NODE, OTHER),
                         List.of(),
                         true,
-                        Deletion.NONE),
+                        DeletionBoundary.NONE),
                 config(Durability.FSYNC, 1));
 
         leader.tick(1);
@@ -191,7 +193,7 @@ class FsyncProofTest {
                         List.of(NODE, OTHER),
                         List.of(),
                         true,
-                        Deletion.NONE),
+                        DeletionBoundary.NONE),
                 config(Durability.FSYNC, 1));
         leader.open(3, 8, 1, 2, 1);
         leader.ack(3, 8, 1, 2, 2);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.DeletionBoundary;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -63,7 +65,7 @@ final class GroupController {
                 List.copyOf(isr),
                 List.copyOf(elr),
                 unproven,
-                Deletion.NONE);
+                DeletionBoundary.NONE);
     }
 
     PartitionConfig config() {

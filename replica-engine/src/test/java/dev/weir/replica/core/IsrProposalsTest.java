@@ -11,6 +11,9 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -46,7 +49,7 @@ class IsrProposalsTest {
                 List.of(NODE, 3),
                 List.of(),
                 false,
-                Deletion.NONE);
+                DeletionBoundary.NONE);
     }
 
     private void syncedFollower(int node, long end) {

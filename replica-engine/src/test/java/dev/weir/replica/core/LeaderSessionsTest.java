@@ -12,6 +12,8 @@ import static dev.weir.replica.core.ReplicaHarness.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +48,7 @@ class LeaderSessionsTest {
                 List.of(NODE, OTHER),
                 List.of(),
                 false,
-                Deletion.NONE);
+                DeletionBoundary.NONE);
     }
 
     /// Three records in the log, none of them flushed here.

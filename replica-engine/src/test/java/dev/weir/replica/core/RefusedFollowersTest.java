@@ -9,6 +9,9 @@ import static dev.weir.replica.core.ReplicaHarness.incarnation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -36,7 +39,14 @@ class RefusedFollowersTest {
         }
         leader.image(
                 new Assignment(
-                        NODE, 1, partitionEpoch, replicas, isr, List.of(), false, Deletion.NONE),
+                        NODE,
+                        1,
+                        partitionEpoch,
+                        replicas,
+                        isr,
+                        List.of(),
+                        false,
+                        DeletionBoundary.NONE),
                 config(Durability.FSYNC, 1));
     }
 

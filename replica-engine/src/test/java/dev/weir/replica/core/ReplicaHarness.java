@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.log.producer.ProducerBatch;
 import dev.weir.log.producer.ProducerStates;
 
@@ -87,7 +88,7 @@ final class ReplicaHarness {
                 isr,
                 List.of(),
                 false,
-                Deletion.NONE);
+                DeletionBoundary.NONE);
     }
 
     static UUID incarnation(int node) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.sim.SimulatedDisk;
@@ -19,7 +20,6 @@ import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
@@ -43,7 +43,7 @@ public final class PartitionFixture {
 
     static final Path DIRECTORY = Path.of("/data");
     static final UUID INCARNATION = new UUID(7, 8);
-    static final PartitionId ID = new PartitionId(new UUID(1, 2), 0);
+    static final TopicIdPartition ID = new TopicIdPartition(new UUID(1, 2), 0);
     static final LogDirectoryConfig SMALL =
             new LogDirectoryConfig(1 << 20, 100, 1 << 20, 100, 4 << 10, 64 << 10);
 
@@ -129,7 +129,7 @@ public final class PartitionFixture {
                         List.of(1),
                         List.of(),
                         false,
-                        Deletion.NONE),
+                        DeletionBoundary.NONE),
                 partitionConfig,
                 config);
         runWorkers();

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.ReplicaRequests;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.IsrMember;
 import dev.weir.replica.core.IsrOutcome;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PartitionConfig;
@@ -56,7 +56,7 @@ public final class ReplicaCluster {
     public int leaderId;
     int leaderEpoch;
     public int partitionEpoch;
-    Deletion deletion = Deletion.NONE;
+    DeletionBoundary deletion = DeletionBoundary.NONE;
     public List<Integer> isr = new ArrayList<>();
 
     private final TreeMap<Integer, Integer> lives = new TreeMap<>();
@@ -193,7 +193,7 @@ public final class ReplicaCluster {
         }
 
         @Override
-        public void send(int toNode, Lane lane, PartitionId id, ReplicaMessage message) {
+        public void send(int toNode, Lane lane, TopicIdPartition id, ReplicaMessage message) {
             link(from, toNode, lane).queue.add(new Carried(from, toNode, lane, message));
             if (message instanceof ReplicaMessage.Push push) {
                 bytesHeld += push.batches().sizeBytes();
@@ -284,7 +284,7 @@ public final class ReplicaCluster {
         }
 
         @Override
-        public void proposeIsr(PartitionId partition, ReplicaEffect.ProposeIsr proposal) {
+        public void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal) {
             var asking = node(from).partition;
             controller.add(() -> decide(proposal, asking));
         }
@@ -310,10 +310,12 @@ public final class ReplicaCluster {
         }
 
         @Override
-        public void confirmFsync(PartitionId partition, ReplicaEffect.ConfirmFsync confirmation) {}
+        public void confirmFsync(
+                TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation) {}
 
         @Override
-        public void leaderLacksRecords(PartitionId partition, ReplicaEffect.KeepCommitted kept) {
+        public void leaderLacksRecords(
+                TopicIdPartition partition, ReplicaEffect.KeepCommitted kept) {
             throw new IllegalStateException("a leader lacks what was committed: " + kept);
         }
     }

@@ -3,6 +3,7 @@ package dev.weir.replica.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.log.LogConfig;
 import dev.weir.log.Retention;
 import dev.weir.log.compaction.Compaction;
@@ -10,7 +11,6 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ProduceOutcome;
@@ -229,7 +229,7 @@ class ReplicationTest {
         var second = cluster.leader().log.segments().get(1).baseOffset();
         var third = cluster.leader().log.segments().get(2).baseOffset();
 
-        cluster.deletion = new Deletion(third - 1, cluster.leaderEpoch);
+        cluster.deletion = new DeletionBoundary(third - 1, cluster.leaderEpoch);
         cluster.publish();
         clean();
         cluster.pass(100);

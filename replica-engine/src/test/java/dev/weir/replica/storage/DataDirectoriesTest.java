@@ -3,8 +3,9 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.checkpoint.FailedMarker;
@@ -17,7 +18,6 @@ import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.Batches;
@@ -83,7 +83,7 @@ class DataDirectoriesTest {
                             var replica =
                                     new AssignedReplica(1, new UUID(9, 1), directories[p], true);
                             return new ReplicaChange.Assigned(
-                                    new PartitionId(TOPIC, p),
+                                    new TopicIdPartition(TOPIC, p),
                                     new Assignment(
                                             1,
                                             1,
@@ -92,7 +92,7 @@ class DataDirectoriesTest {
                                             List.of(1),
                                             List.of(),
                                             false,
-                                            Deletion.NONE),
+                                            DeletionBoundary.NONE),
                                     PartitionConfig.DEFAULT,
                                     LogConfig.DEFAULT);
                         })
@@ -100,7 +100,7 @@ class DataDirectoriesTest {
     }
 
     private static Partition partition(DataDirectories node, int partition) {
-        return node.partitions().find(new PartitionId(TOPIC, partition)).orElseThrow();
+        return node.partitions().find(new TopicIdPartition(TOPIC, partition)).orElseThrow();
     }
 
     private static ProduceOutcome produce(DataDirectories node, int partition) {
@@ -111,7 +111,7 @@ class DataDirectoriesTest {
     }
 
     private static Path files(Path directory, int partition) {
-        return directory.resolve(new PartitionId(TOPIC, partition).directoryName());
+        return directory.resolve(new TopicIdPartition(TOPIC, partition).directoryName());
     }
 
     @Test

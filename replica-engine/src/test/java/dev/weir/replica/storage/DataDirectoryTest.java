@@ -4,9 +4,10 @@ package dev.weir.replica.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.disk.Disk;
@@ -23,7 +24,6 @@ import dev.weir.replica.clock.core.ClockTrust;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.IsrOutcome;
 import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PartitionConfig;
@@ -70,8 +70,8 @@ class DataDirectoryTest {
         return temporary.resolve("data");
     }
 
-    private static PartitionId id(int partition) {
-        return new PartitionId(TOPIC, partition);
+    private static TopicIdPartition id(int partition) {
+        return new TopicIdPartition(TOPIC, partition);
     }
 
     private DataDirectory open() {
@@ -105,7 +105,7 @@ class DataDirectoryTest {
                         List.of(1),
                         List.of(),
                         false,
-                        Deletion.NONE),
+                        DeletionBoundary.NONE),
                 PartitionConfig.DEFAULT,
                 LogConfig.DEFAULT);
     }
@@ -201,7 +201,8 @@ class DataDirectoryTest {
                         new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true),
                         new AssignedReplica(2, new UUID(8, 2), new UUID(7, 2), true));
         var assignment =
-                new Assignment(1, 1, 1, replicas, List.of(1, 2), List.of(), false, Deletion.NONE);
+                new Assignment(
+                        1, 1, 1, replicas, List.of(1, 2), List.of(), false, DeletionBoundary.NONE);
         var answer = new CompletableFuture<ProduceOutcome>();
         try (var directory = formatted()) {
             directory.registered(5);

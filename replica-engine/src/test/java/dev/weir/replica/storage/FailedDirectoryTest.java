@@ -9,9 +9,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.checkpoint.FailedMarker;
@@ -26,7 +27,6 @@ import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
@@ -84,12 +84,19 @@ class FailedDirectoryTest {
                         new AssignedReplica(2, new UUID(8, 1), new UUID(2, 3), true));
         var assignment =
                 new Assignment(
-                        leader, leader, leader, replicas, isr, List.of(), false, Deletion.NONE);
+                        leader,
+                        leader,
+                        leader,
+                        replicas,
+                        isr,
+                        List.of(),
+                        false,
+                        DeletionBoundary.NONE);
         return IntStream.range(0, partitions)
                 .<ReplicaChange>mapToObj(
                         p ->
                                 new ReplicaChange.Assigned(
-                                        new PartitionId(TOPIC, p),
+                                        new TopicIdPartition(TOPIC, p),
                                         assignment,
                                         config,
                                         LogConfig.DEFAULT))
@@ -97,7 +104,7 @@ class FailedDirectoryTest {
     }
 
     private static Partition partition(DataDirectory directory, int partition) {
-        return directory.partitions().find(new PartitionId(TOPIC, partition)).orElseThrow();
+        return directory.partitions().find(new TopicIdPartition(TOPIC, partition)).orElseThrow();
     }
 
     private static ProduceOutcome produce(Partition partition, String... values) {

@@ -3,9 +3,10 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.Retention;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.compaction.Compaction;
@@ -15,7 +16,6 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.Batches;
@@ -151,7 +151,7 @@ class ManyPartitionsTest {
 
     private ReplicaChange assigned(int partition, int epoch) {
         return new ReplicaChange.Assigned(
-                new PartitionId(TOPIC, partition),
+                new TopicIdPartition(TOPIC, partition),
                 new Assignment(
                         1,
                         epoch,
@@ -160,13 +160,13 @@ class ManyPartitionsTest {
                         List.of(1),
                         List.of(),
                         false,
-                        Deletion.NONE),
+                        DeletionBoundary.NONE),
                 PartitionConfig.DEFAULT,
                 logConfig);
     }
 
     private static Partition partition(DataDirectory directory, int partition) {
-        return directory.partitions().find(new PartitionId(TOPIC, partition)).orElseThrow();
+        return directory.partitions().find(new TopicIdPartition(TOPIC, partition)).orElseThrow();
     }
 
     private static List<ProduceOutcome> produceToEach(DataDirectory directory, String value) {

@@ -3,8 +3,9 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.PartitionId;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DirectoryIdentity;
 import dev.weir.log.sim.SimulatedDisk;
@@ -13,7 +14,6 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.Deletion;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.Batches;
@@ -31,7 +31,7 @@ class ReopenedPartitionTest {
 
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
-    private static final PartitionId ID = new PartitionId(new UUID(3, 3), 0);
+    private static final TopicIdPartition ID = new TopicIdPartition(new UUID(3, 3), 0);
     private static final Path PATH = Path.of("/data");
 
     private final SimulatedDisk disk = new SimulatedDisk();
@@ -52,7 +52,15 @@ class ReopenedPartitionTest {
         var alone = List.of(new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true));
         return new ReplicaChange.Assigned(
                 ID,
-                new Assignment(1, epoch, epoch, alone, List.of(1), List.of(), false, Deletion.NONE),
+                new Assignment(
+                        1,
+                        epoch,
+                        epoch,
+                        alone,
+                        List.of(1),
+                        List.of(),
+                        false,
+                        DeletionBoundary.NONE),
                 PartitionConfig.DEFAULT,
                 LogConfig.DEFAULT);
     }

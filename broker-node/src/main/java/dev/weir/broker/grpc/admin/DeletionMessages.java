@@ -7,7 +7,7 @@ import dev.weir.broker.admin.DeletionEstimate;
 import dev.weir.broker.admin.DeletionPlan;
 import dev.weir.broker.admin.RetentionQuery;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.Retention;
 import dev.weir.replica.storage.OrphanedPartition;
 
@@ -79,7 +79,8 @@ final class DeletionMessages {
 
     static RetentionQuery query(dev.weir.api.internal.v1.RetentionQuery message) {
         return new RetentionQuery(
-                new PartitionId(TopicRefs.id(message.getTopicId()), message.getPartition()),
+                TopicIdPartition.validated(
+                        TopicRefs.id(message.getTopicId()), message.getPartition()),
                 new Retention(message.getRetentionMs(), message.getRetentionBytes()),
                 message.getCompacts());
     }
@@ -106,7 +107,7 @@ final class DeletionMessages {
                 .map(
                         orphan ->
                                 new OrphanedPartition(
-                                        new PartitionId(
+                                        TopicIdPartition.validated(
                                                 UUID.fromString(orphan.getTopicId()),
                                                 orphan.getPartition()),
                                         Path.of(orphan.getPath())))

@@ -7,9 +7,9 @@ import dev.weir.api.v1.PartitionChange;
 import dev.weir.api.v1.ScopedConfig;
 import dev.weir.api.v1.TopicListing;
 import dev.weir.broker.net.TopicRefs;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.ControllerActivated;
@@ -61,7 +61,7 @@ final class DeltaViews {
     }
 
     private static Optional<MetadataChange.Builder> changed(
-            ClusterImage image, TopicPartition partition) {
+            ClusterImage image, TopicIdPartition partition) {
         return image.topics()
                 .topic(partition.topicId())
                 .filter(topic -> partition.partition() < topic.partitions().size())

@@ -26,7 +26,7 @@ import dev.weir.broker.routing.LeaderQuestion;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.NotLeader;
 import dev.weir.replica.core.ReplicaReport;
@@ -161,7 +161,7 @@ public final class ExplainService extends ExplainServiceGrpc.ExplainServiceImplB
     private <A> CompletionStage<A> explain(
             Caller caller, TopicRef ref, int number, Explained<A> explained) {
         var topic = context.router().topic(TopicRefs.key(ref), caller, Operation.DESCRIBE);
-        var id = new PartitionId(topic.topicId(), PartitionRouter.partition(topic, number));
+        var id = new TopicIdPartition(topic.topicId(), PartitionRouter.partition(topic, number));
         var errors = new PartitionErrors(topic.name(), number, OptionalInt.empty());
         if (caller.isForwarded()) {
             return here(context.router().replica(id, OptionalInt.empty()), errors, explained);
@@ -232,7 +232,7 @@ public final class ExplainService extends ExplainServiceGrpc.ExplainServiceImplB
                         context.metadata().pool());
     }
 
-    private PartitionFacts facts(PartitionId id, LeaderWord leader) {
+    private PartitionFacts facts(TopicIdPartition id, LeaderWord leader) {
         var source = context.metadata().metadata();
         var image = source.image();
         var topic =

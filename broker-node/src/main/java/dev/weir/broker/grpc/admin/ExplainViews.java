@@ -24,7 +24,7 @@ import dev.weir.broker.group.GroupDescription;
 import dev.weir.broker.grpc.group.GroupViews;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.health.core.QuorumHealth;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetContent;
 import dev.weir.replica.core.OffsetContent.BatchFacts;
@@ -93,7 +93,7 @@ record ExplainViews(int nodeId) {
     }
 
     /// @param bounds by the ids that the facts have them by, too
-    ExplainGroupResponse group(GroupFacts facts, Map<PartitionId, LogBounds> bounds) {
+    ExplainGroupResponse group(GroupFacts facts, Map<TopicIdPartition, LogBounds> bounds) {
         var group =
                 GroupDescription.of(facts.group(), nodeId, facts.image())
                         .within(facts.image(), bounds);

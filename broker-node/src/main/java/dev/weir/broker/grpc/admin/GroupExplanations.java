@@ -20,15 +20,11 @@ import dev.weir.broker.routing.PartitionBounds;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.Principal;
-import dev.weir.log.PartitionId;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.replica.core.LogBounds;
 import dev.weir.turns.StreamTimers;
 
-import java.util.HashMap;
-import java.util.Map;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -108,28 +104,14 @@ final class GroupExplanations {
     private CompletionStage<ExplainGroupResponse> judged(GroupSnapshot group, Principal principal) {
         var now = new GroupTime(StreamTimers.nowMs(), System.currentTimeMillis());
         var image = image();
-        var partitions =
-                group.partitions().stream()
-                        .map(each -> new PartitionId(each.topicId(), each.partition()))
-                        .toList();
+        var partitions = List.copyOf(group.partitions());
         return CompletableFuture.completedFuture(partitions)
                 .thenComposeAsync(ids -> bounds.of(ids, principal), context.metadata().pool())
                 .thenApply(
                         known ->
                                 views.group(
                                         new GroupFacts(
-                                                group,
-                                                image,
-                                                byPartition(known),
-                                                offsetsRetention(),
-                                                now),
+                                                group, image, known, offsetsRetention(), now),
                                         known));
-    }
-
-    private static Map<TopicPartition, LogBounds> byPartition(Map<PartitionId, LogBounds> known) {
-        var bounds = new HashMap<TopicPartition, LogBounds>();
-        known.forEach(
-                (id, found) -> bounds.put(new TopicPartition(id.topicId(), id.partition()), found));
-        return bounds;
     }
 }

@@ -18,7 +18,7 @@ import dev.weir.broker.net.ForwardHeaders;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.replica.ReplicaSalvage;
@@ -125,7 +125,7 @@ public final class ReplicaSalvageGrpcHandler
     }
 
     /// Returns the replica of a partition on this or another node.
-    ReplicaSalvage replica(int node, PartitionId id, Caller caller) {
+    ReplicaSalvage replica(int node, TopicIdPartition id, Caller caller) {
         var local =
                 node == nodeId
                         ? context.partitions().salvage(id)
@@ -133,7 +133,7 @@ public final class ReplicaSalvageGrpcHandler
         return local.orElseGet(() -> new RemoteReplica(peers.to(node), id, caller));
     }
 
-    private record RemoteReplica(Optional<Channel> channel, PartitionId id, Caller caller)
+    private record RemoteReplica(Optional<Channel> channel, TopicIdPartition id, Caller caller)
             implements ReplicaSalvage {
 
         @Override

@@ -11,7 +11,7 @@ import dev.weir.api.internal.v1.ScannedLog;
 import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.LogSummary;
 import dev.weir.log.salvage.OffsetRange;
@@ -23,15 +23,16 @@ final class SalvageMessages {
 
     private SalvageMessages() {}
 
-    static SalvagedPartition partition(PartitionId id) {
+    static SalvagedPartition partition(TopicIdPartition id) {
         return SalvagedPartition.newBuilder()
                 .setTopicId(TopicRefs.bytes(id.topicId()))
                 .setPartition(id.partition())
                 .build();
     }
 
-    static PartitionId partition(SalvagedPartition message) {
-        return new PartitionId(TopicRefs.id(message.getTopicId()), message.getPartition());
+    static TopicIdPartition partition(SalvagedPartition message) {
+        return TopicIdPartition.validated(
+                TopicRefs.id(message.getTopicId()), message.getPartition());
     }
 
     static dev.weir.api.v1.OffsetRange range(OffsetRange range) {
@@ -75,7 +76,7 @@ final class SalvageMessages {
                 log.getIntactList().stream().map(SalvageMessages::range).toList());
     }
 
-    static RebuildReplicaRequest rebuild(PartitionId id, int leaderEpoch, SalvagePlan plan) {
+    static RebuildReplicaRequest rebuild(TopicIdPartition id, int leaderEpoch, SalvagePlan plan) {
         var request =
                 RebuildReplicaRequest.newBuilder()
                         .setPartition(partition(id))

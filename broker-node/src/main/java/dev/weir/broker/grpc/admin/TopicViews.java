@@ -8,7 +8,7 @@ import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.name.TopicName;
@@ -38,7 +38,7 @@ public record TopicViews(PartitionRegistry partitions, Access access, EffectiveC
             var state = topic.partitions().get(number);
             var partition = ImageViews.partition(number, state, image);
             partitions
-                    .find(new PartitionId(topic.topicId(), number))
+                    .find(new TopicIdPartition(topic.topicId(), number))
                     .filter(replica -> !replica.isResting())
                     .map(replica -> replica.status())
                     .filter(status -> status.leading())

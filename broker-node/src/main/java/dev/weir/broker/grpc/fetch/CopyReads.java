@@ -13,7 +13,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.OneCopyMarshaller;
 import dev.weir.client.net.TransferProgress;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
@@ -58,7 +58,7 @@ public final class CopyReads {
     ///
     /// @return fails if the node does not give them out
     public CompletableFuture<ByteBuffer> read(
-            int nodeId, PartitionId partition, long offset, int bytesMax) {
+            int nodeId, TopicIdPartition partition, long offset, int bytesMax) {
         var channel = peers.to(nodeId);
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(

@@ -27,7 +27,7 @@ import dev.weir.broker.routing.OffsetsQuestion;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.turns.StreamTimers;
 
@@ -180,7 +180,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         long nowMs = StreamTimers.nowMs();
         return new LeaderCall.Subject(
                 caller.principal(),
-                new PartitionId(topic.topicId(), partition),
+                new TopicIdPartition(topic.topicId(), partition),
                 new PartitionErrors(topic.name(), partition, asked.leaderEpoch),
                 nowMs + caller.timeLeftMs(nowMs, ApiLimits.ACK_TIMEOUT_MS + waitMs));
     }

@@ -13,7 +13,7 @@ import dev.weir.broker.routing.Positions;
 import dev.weir.broker.routing.ReadStart;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.OptionalInt;
 
@@ -59,7 +59,7 @@ final class SubscribeRequests {
         int bytesMax = request.getMaxBytes() == 0 ? most : Math.min(most, request.getMaxBytes());
         var place =
                 new FetchSubscription.Place(
-                        topic.name(), new PartitionId(topic.topicId(), partition));
+                        topic.name(), new TopicIdPartition(topic.topicId(), partition));
         return new FetchSubscription(
                 request.getSubscriptionId(),
                 place,

@@ -22,7 +22,7 @@ import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.TopicKey;
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.ProtoValues;
 import dev.weir.turns.SerialTurns;
 import dev.weir.turns.StreamTimers;
@@ -225,7 +225,7 @@ final class JoinRelay implements StreamObserver<JoinRequest>, OpenStreams.Stream
                 : ApiError.of(ErrorReason.INTERNAL_ERROR, "the group cannot be found");
     }
 
-    private void look(PartitionId partition) {
+    private void look(TopicIdPartition partition) {
         if (isEnded || isAnswered) {
             return;
         }
@@ -236,14 +236,14 @@ final class JoinRelay implements StreamObserver<JoinRequest>, OpenStreams.Stream
         }
     }
 
-    private void lookAfter(long ms, PartitionId partition) {
+    private void lookAfter(long ms, TopicIdPartition partition) {
         if (nextLook != null) {
             nextLook.cancel(false);
         }
         nextLook = context.timers().after(ms, () -> turns.run(() -> look(partition)));
     }
 
-    private void ask(PartitionId partition, int nodeId) {
+    private void ask(TopicIdPartition partition, int nodeId) {
         leave();
         var request = first;
         var answers = new Answers(partition);
@@ -317,9 +317,9 @@ final class JoinRelay implements StreamObserver<JoinRequest>, OpenStreams.Stream
     /// What a coordinator says; ignored once another one is asked.
     private final class Answers implements StreamObserver<JoinResponse> {
 
-        private final PartitionId partition;
+        private final TopicIdPartition partition;
 
-        Answers(PartitionId partition) {
+        Answers(TopicIdPartition partition) {
             this.partition = partition;
         }
 

@@ -17,9 +17,9 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.net.ErrorMapping;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.TopicKey;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.turns.SerialTurns;
 
 import io.grpc.stub.StreamObserver;
@@ -113,7 +113,7 @@ final class MemberStream implements StreamObserver<JoinRequest>, GroupListener {
                             ErrorReason.NODE_OVERLOADED,
                             "more than " + COMMITS_MAX + " commits wait for their answers"));
         }
-        var offsets = new TreeMap<TopicPartition, CommittedOffset>();
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         for (var wanted : commit.getOffsetsList()) {
             // Whether the partition is the member's is the coordinator's to say. Nobody needs the
             // offsets of a topic that is gone.
@@ -123,7 +123,7 @@ final class MemberStream implements StreamObserver<JoinRequest>, GroupListener {
                     .ifPresent(
                             topicId ->
                                     offsets.put(
-                                            new TopicPartition(topicId, wanted.getPartition()),
+                                            new TopicIdPartition(topicId, wanted.getPartition()),
                                             offset));
         }
         return new GroupEvent.Committed(

@@ -20,7 +20,7 @@ import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.Remote;
 import dev.weir.broker.security.Principal;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
@@ -60,8 +60,8 @@ public record NodeGroups(PeerChannels peers) implements RemoteGroups {
     @Override
     public Remote<Void> setOffsets(
             String group,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
-            SortedSet<TopicPartition> removed) {
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            SortedSet<TopicIdPartition> removed) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
         offsets.forEach(
                 (partition, committed) ->

@@ -13,7 +13,7 @@ import dev.weir.broker.survey.core.NodeDiagnostics.Listener;
 import dev.weir.broker.survey.core.NodeDiagnostics.ReplicaFault;
 import dev.weir.broker.survey.core.NodeDiagnostics.UnreachablePeer;
 import dev.weir.broker.survey.core.NodeDiagnostics.Voter;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Arrays;
 import java.util.Optional;
@@ -110,7 +110,7 @@ final class DiagnosticsMessages {
 
     private static Stream<ReplicaFault> fault(Diagnostics.ReplicaFault message) {
         var example =
-                new TopicPartition(TopicRefs.id(message.getTopicId()), message.getPartition());
+                new TopicIdPartition(TopicRefs.id(message.getTopicId()), message.getPartition());
         return Arrays.stream(ReplicaFault.Kind.values())
                 .filter(kind -> kind.name().equals(message.getKind()))
                 .map(

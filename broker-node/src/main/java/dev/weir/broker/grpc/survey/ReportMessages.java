@@ -16,7 +16,7 @@ import dev.weir.broker.survey.core.NodeReport.Directory;
 import dev.weir.broker.survey.core.NodeReport.GroupReport;
 import dev.weir.broker.survey.core.NodeReport.LedPartition;
 import dev.weir.broker.survey.core.NodeReport.Machine;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.HashMap;
 import java.util.OptionalLong;
@@ -129,7 +129,7 @@ final class ReportMessages {
 
     private static LedPartition partition(dev.weir.api.internal.v1.LedPartition message) {
         return new LedPartition(
-                new TopicPartition(TopicRefs.id(message.getTopicId()), message.getPartition()),
+                new TopicIdPartition(TopicRefs.id(message.getTopicId()), message.getPartition()),
                 message.getSizeBytes(),
                 message.getBytesPerSecond(),
                 message.hasLastWriteMs()
@@ -140,11 +140,11 @@ final class ReportMessages {
     }
 
     private static GroupReport group(CoordinatedGroup message) {
-        var offsets = new HashMap<TopicPartition, CommittedOffset>();
-        var owners = new HashMap<TopicPartition, String>();
-        var subscribed = new TreeSet<TopicPartition>();
+        var offsets = new HashMap<TopicIdPartition, CommittedOffset>();
+        var owners = new HashMap<TopicIdPartition, String>();
+        var subscribed = new TreeSet<TopicIdPartition>();
         for (var place : message.getPlacesList()) {
-            var id = new TopicPartition(TopicRefs.id(place.getTopicId()), place.getPartition());
+            var id = new TopicIdPartition(TopicRefs.id(place.getTopicId()), place.getPartition());
             if (place.hasCommittedOffset()) {
                 offsets.put(
                         id,
@@ -177,7 +177,7 @@ final class ReportMessages {
 
     static Place read(RecordPlace place) {
         return new Place(
-                new TopicPartition(TopicRefs.id(place.getTopicId()), place.getPartition()),
+                new TopicIdPartition(TopicRefs.id(place.getTopicId()), place.getPartition()),
                 place.getOffset());
     }
 }

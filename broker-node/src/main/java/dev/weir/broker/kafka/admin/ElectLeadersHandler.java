@@ -11,9 +11,9 @@ import dev.weir.broker.security.Access;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TopicKey;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.ElectLeadersResponseData;
@@ -95,7 +95,9 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
     }
 
     private ElectLeadersResponseData answer(
-            ElectLeadersRequestData request, ElectionKind kind, SortedSet<TopicPartition> changed) {
+            ElectLeadersRequestData request,
+            ElectionKind kind,
+            SortedSet<TopicIdPartition> changed) {
         var response = new ElectLeadersResponseData();
         var topics = node.image().topics();
         if (request.topicPartitions() == null) {
@@ -103,7 +105,7 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
             for (var topic : topics.all()) {
                 var result = new ReplicaElectionResult().setTopic(topic.name());
                 for (int number = 0; number < topic.partitions().size(); number++) {
-                    if (changed.contains(new TopicPartition(topic.topicId(), number))) {
+                    if (changed.contains(new TopicIdPartition(topic.topicId(), number))) {
                         result.partitionResult().add(result(number, Errors.NONE));
                     }
                 }
@@ -126,11 +128,11 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
     }
 
     private static Errors outcome(
-            TopicImage topic, int number, ElectionKind kind, SortedSet<TopicPartition> changed) {
+            TopicImage topic, int number, ElectionKind kind, SortedSet<TopicIdPartition> changed) {
         if (number < 0 || number >= topic.partitions().size()) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        if (changed.contains(new TopicPartition(topic.topicId(), number))) {
+        if (changed.contains(new TopicIdPartition(topic.topicId(), number))) {
             return Errors.NONE;
         }
         var state = topic.partitions().get(number);

@@ -10,8 +10,8 @@ import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.NodeView;
 import dev.weir.broker.kafka.admin.Permissions;
 import dev.weir.broker.security.Access;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -116,7 +116,7 @@ public final class ConsumerGroupDescribeHandler
                 .setMemberType(CONSUMER);
     }
 
-    private static Assignment assignment(Set<TopicPartition> owned, ClusterImage image) {
+    private static Assignment assignment(Set<TopicIdPartition> owned, ClusterImage image) {
         var byTopic = new TreeMap<UUID, List<Integer>>();
         for (var partition : owned) {
             byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())

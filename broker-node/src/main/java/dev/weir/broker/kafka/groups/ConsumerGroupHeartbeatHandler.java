@@ -13,7 +13,7 @@ import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.limits.core.BoundedPattern;
 import dev.weir.broker.limits.core.PatternResult;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -191,15 +191,15 @@ public final class ConsumerGroupHeartbeatHandler
                 Optional.ofNullable(request.rackId()));
     }
 
-    private static Optional<SortedSet<TopicPartition>> owned(
+    private static Optional<SortedSet<TopicIdPartition>> owned(
             ConsumerGroupHeartbeatRequestData request) {
         if (request.topicPartitions() == null) {
             return Optional.empty();
         }
-        var owned = new TreeSet<TopicPartition>();
+        var owned = new TreeSet<TopicIdPartition>();
         for (var topic : request.topicPartitions()) {
             for (int number : topic.partitions()) {
-                owned.add(new TopicPartition(Ids.uuid(topic.topicId()), number));
+                owned.add(new TopicIdPartition(Ids.uuid(topic.topicId()), number));
             }
         }
         return Optional.of(owned);

@@ -7,7 +7,7 @@ import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.NodeView;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
@@ -79,7 +79,7 @@ public final class OffsetDeleteHandler implements Handler<OffsetDeleteRequestDat
                         .map(OffsetDeleteRequestPartition::partitionIndex)
                         .filter(number -> number >= 0 && number < topic.partitions().size())
                         .toList();
-        if (group.subscribed().contains(new TopicPartition(topic.topicId(), 0))) {
+        if (group.subscribed().contains(new TopicIdPartition(topic.topicId(), 0))) {
             return CompletableFuture.completedStage(
                     response(asked, existing, Errors.GROUP_SUBSCRIBED_TO_TOPIC));
         }

@@ -8,9 +8,9 @@ import dev.weir.broker.kafka.Call;
 import dev.weir.broker.kafka.Handler;
 import dev.weir.broker.kafka.Ids;
 import dev.weir.broker.kafka.NodeView;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
@@ -135,7 +135,7 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
 
     private OffsetFetchResponseGroup response(
             OffsetFetchRequestGroup asked,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
             boolean isById) {
         var image = node.image();
         var response = new OffsetFetchResponseGroup().setGroupId(asked.groupId());
@@ -161,7 +161,8 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
             response.topics().add(told);
             for (int number : topic.partitionIndexes()) {
                 var committed =
-                        found.map(each -> offsets.get(new TopicPartition(each.topicId(), number)));
+                        found.map(
+                                each -> offsets.get(new TopicIdPartition(each.topicId(), number)));
                 var place = partition(number, committed.orElse(null));
                 told.partitions()
                         .add(
@@ -181,7 +182,7 @@ public final class OffsetFetchHandler implements Handler<OffsetFetchRequestData>
     }
 
     private static Map<UUID, SortedMap<Integer, CommittedOffset>> byTopic(
-            SortedMap<TopicPartition, CommittedOffset> offsets) {
+            SortedMap<TopicIdPartition, CommittedOffset> offsets) {
         var byTopic = new TreeMap<UUID, SortedMap<Integer, CommittedOffset>>();
         offsets.forEach(
                 (partition, offset) ->

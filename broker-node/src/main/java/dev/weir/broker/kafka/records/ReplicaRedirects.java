@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.log.PartitionId;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -17,12 +17,12 @@ final class ReplicaRedirects implements AutoCloseable {
 
     private static final int PARTITIONS_MAX = 10_000;
 
-    private final Map<PartitionId, Long> offsets = new HashMap<>();
+    private final Map<TopicIdPartition, Long> offsets = new HashMap<>();
 
     /// Records a redirect.
     ///
     /// @return `false` if the previous redirect for this partition was at the same offset
-    synchronized boolean tryRedirect(PartitionId partition, long offset) {
+    synchronized boolean tryRedirect(TopicIdPartition partition, long offset) {
         if (offsets.size() >= PARTITIONS_MAX && !offsets.containsKey(partition)) {
             offsets.clear();
         }

@@ -3,8 +3,8 @@ package dev.weir.broker.explain.core;
 
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupTime;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.LogBounds;
 
 import java.util.Map;
@@ -19,7 +19,7 @@ import java.util.Map;
 public record GroupFacts(
         GroupSnapshot group,
         ClusterImage image,
-        Map<TopicPartition, LogBounds> bounds,
+        Map<TopicIdPartition, LogBounds> bounds,
         Setting offsetsRetention,
         GroupTime now) {
 

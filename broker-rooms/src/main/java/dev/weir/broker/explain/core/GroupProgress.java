@@ -3,7 +3,7 @@ package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +32,7 @@ final class GroupProgress {
     /// @param unread records, at most: offsets may be missing between them
     /// @param removed records that the log lost before the group read them, at most
     private record Place(
-            TopicPartition partition,
+            TopicIdPartition partition,
             String name,
             @Nullable CommittedOffset committed,
             long unread,
@@ -59,14 +59,14 @@ final class GroupProgress {
     }
 
     /// `orders-3`; empty if the topic is deleted.
-    static Optional<String> name(GroupFacts facts, TopicPartition partition) {
+    static Optional<String> name(GroupFacts facts, TopicIdPartition partition) {
         return facts.image()
                 .topics()
                 .topic(partition.topicId())
                 .map(topic -> topic.name() + "-" + partition.partition());
     }
 
-    private void add(TopicPartition partition, String name, boolean isOwned) {
+    private void add(TopicIdPartition partition, String name, boolean isOwned) {
         var committed = facts.group().offsets().get(partition);
         var bounds = facts.bounds().get(partition);
         if (bounds == null) {
@@ -203,7 +203,7 @@ final class GroupProgress {
         return places.stream().mapToLong(Place::unread).sum();
     }
 
-    private String explain(String what, TopicPartition partition) {
+    private String explain(String what, TopicIdPartition partition) {
         var topic = facts.image().topics().topic(partition.topicId()).orElseThrow();
         return "weir explain " + what + " " + topic.name() + " " + partition.partition();
     }

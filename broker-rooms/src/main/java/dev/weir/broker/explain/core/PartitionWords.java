@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.PastChange;
 import dev.weir.metadata.name.TopicName;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
@@ -31,7 +31,7 @@ final class PartitionWords {
         var words = new PartitionWords();
         for (var record : records) {
             if (record instanceof PartitionChanged changed) {
-                var id = new TopicPartition(changed.topicId(), changed.partition());
+                var id = new TopicIdPartition(changed.topicId(), changed.partition());
                 var name = ChangeWords.name(id.topicId(), change);
                 var before = change.before().topics().partition(id);
                 var after = change.after().topics().partition(id);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -50,14 +50,14 @@ final class Assignments {
     }
 
     /// Who should have what, by member id.
-    static Map<String, SortedSet<TopicPartition>> of(
+    static Map<String, SortedSet<TopicIdPartition>> of(
             ClusterImage image, Collection<MemberState> members) {
         if (members.isEmpty()) {
             return Map.of();
         }
         var assignments = new Assignments(image, members);
         assignments.spread(vote(members));
-        var result = new TreeMap<String, SortedSet<TopicPartition>>();
+        var result = new TreeMap<String, SortedSet<TopicIdPartition>>();
         for (var candidate : assignments.candidates) {
             result.put(candidate.memberId, candidate.gets);
         }
@@ -101,7 +101,7 @@ final class Assignments {
     }
 
     private interface Rule {
-        boolean holds(Candidate candidate, TopicPartition partition);
+        boolean holds(Candidate candidate, TopicIdPartition partition);
     }
 
     /// Members keep what they have and still want.
@@ -177,18 +177,18 @@ final class Assignments {
         for (int i = 0; i < wanting.size(); i++) {
             int share = count / wanting.size() + (i < count % wanting.size() ? 1 : 0);
             for (int end = next + share; next < end; next++) {
-                loads.give(wanting.get(i), new TopicPartition(topic.topicId(), next));
+                loads.give(wanting.get(i), new TopicIdPartition(topic.topicId(), next));
             }
         }
     }
 
-    private Set<TopicPartition> taken() {
-        var taken = new HashSet<TopicPartition>();
+    private Set<TopicIdPartition> taken() {
+        var taken = new HashSet<TopicIdPartition>();
         candidates.forEach(candidate -> taken.addAll(candidate.gets));
         return taken;
     }
 
-    private boolean isNear(Candidate candidate, TopicPartition partition) {
+    private boolean isNear(Candidate candidate, TopicIdPartition partition) {
         return !candidate.rack.isEmpty()
                 && image.topics()
                         .partition(partition)
@@ -212,10 +212,10 @@ final class Assignments {
                         .isPresent();
     }
 
-    private static List<TopicPartition> partitions(TopicImage topic) {
-        var partitions = new ArrayList<TopicPartition>(topic.partitions().size());
+    private static List<TopicIdPartition> partitions(TopicImage topic) {
+        var partitions = new ArrayList<TopicIdPartition>(topic.partitions().size());
         for (int partition = 0; partition < topic.partitions().size(); partition++) {
-            partitions.add(new TopicPartition(topic.topicId(), partition));
+            partitions.add(new TopicIdPartition(topic.topicId(), partition));
         }
         return partitions;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -137,7 +137,7 @@ final class Beats {
     }
 
     private void release(
-            MemberState member, BiPredicate<TopicPartition, Grant> isReleased, GroupTurn turn) {
+            MemberState member, BiPredicate<TopicIdPartition, Grant> isReleased, GroupTurn turn) {
         var kept = new TreeMap<>(member.grants());
         if (kept.entrySet().removeIf(each -> isReleased.test(each.getKey(), each.getValue()))) {
             presences.of(member.memberId()).owesNothing();

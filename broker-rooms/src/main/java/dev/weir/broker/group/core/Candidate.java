@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.List;
 import java.util.SortedSet;
@@ -14,13 +14,16 @@ final class Candidate implements Comparable<Candidate> {
     final String memberId;
     final String rack;
     final List<TopicImage> topics;
-    final SortedSet<TopicPartition> had;
-    final SortedSet<TopicPartition> gets = new TreeSet<>();
+    final SortedSet<TopicIdPartition> had;
+    final SortedSet<TopicIdPartition> gets = new TreeSet<>();
 
     /// @param topics that it wants
     /// @param had what it may read now
     Candidate(
-            String memberId, String rack, List<TopicImage> topics, SortedSet<TopicPartition> had) {
+            String memberId,
+            String rack,
+            List<TopicImage> topics,
+            SortedSet<TopicIdPartition> had) {
         this.memberId = memberId;
         this.rack = rack;
         this.topics = topics;

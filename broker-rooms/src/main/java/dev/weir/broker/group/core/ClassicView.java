@@ -3,8 +3,8 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.ClassicSnapshot;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.List;
 import java.util.SortedSet;
@@ -22,8 +22,8 @@ record ClassicView(ClassicSnapshot group, ClusterImage image) {
     }
 
     /// All partitions that members want.
-    SortedSet<TopicPartition> subscribed() {
-        var subscribed = new TreeSet<TopicPartition>();
+    SortedSet<TopicIdPartition> subscribed() {
+        var subscribed = new TreeSet<TopicIdPartition>();
         var topics = new TreeSet<String>();
         group.members().forEach(member -> topics.addAll(topics(member.state())));
         for (var name : topics) {
@@ -31,7 +31,7 @@ record ClassicView(ClassicSnapshot group, ClusterImage image) {
             topic.ifPresent(
                     found -> {
                         for (int i = 0; i < found.partitions().size(); i++) {
-                            subscribed.add(new TopicPartition(found.topicId(), i));
+                            subscribed.add(new TopicIdPartition(found.topicId(), i));
                         }
                     });
         }
@@ -44,7 +44,7 @@ record ClassicView(ClassicSnapshot group, ClusterImage image) {
 
     private GroupSnapshot.Member member(ClassicSnapshot.Member seen) {
         var member = seen.state();
-        var grants = new TreeMap<TopicPartition, Grant>();
+        var grants = new TreeMap<TopicIdPartition, Grant>();
         var grant = new Grant(member.generation(), seen.isAwaited() ? member.generation() + 1L : 0);
         group.partitions(member)
                 .forEach(
@@ -56,7 +56,7 @@ record ClassicView(ClassicSnapshot group, ClusterImage image) {
                                                         numbers.forEach(
                                                                 number ->
                                                                         grants.put(
-                                                                                new TopicPartition(
+                                                                                new TopicIdPartition(
                                                                                         topic
                                                                                                 .topicId(),
                                                                                         number),

@@ -2,8 +2,8 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicEvent;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -229,7 +229,7 @@ final class ConsumerGroup {
         if (predecessor.isEmpty() && contents.members().size() >= settings.membersMax()) {
             return Optional.of(GroupRefusal.GROUP_FULL);
         }
-        var grants = new TreeMap<TopicPartition, Grant>();
+        var grants = new TreeMap<TopicIdPartition, Grant>();
         predecessor.ifPresent(
                 before -> {
                     before.assigned().forEach(partition -> grants.put(partition, Grant.at(1)));
@@ -325,12 +325,12 @@ final class ConsumerGroup {
     ///
     /// @param memberEpoch of the newest assignment that it knows
     /// @return partitions that are not its own
-    private List<TopicPartition> commit(
+    private List<TopicIdPartition> commit(
             MemberState member,
             long memberEpoch,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
             GroupTurn turn) {
-        var refused = new ArrayList<TopicPartition>();
+        var refused = new ArrayList<TopicIdPartition>();
         offsets.forEach(
                 (partition, offset) -> {
                     var grant = member.grants().get(partition);
@@ -347,9 +347,9 @@ final class ConsumerGroup {
     /// commit any partition, and one with an older epoch only those that it has owned since then.
     ///
     /// @return the partitions that were rejected; empty if there is no such member
-    Optional<List<TopicPartition>> progress(
+    Optional<List<TopicIdPartition>> progress(
             ClassicEvent.Who who,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
             GroupTurn turn) {
         var member = contents.member(who.memberId()).orElse(null);
         if (member == null) {
@@ -389,7 +389,7 @@ final class ConsumerGroup {
     }
 
     /// All partitions that members want.
-    SortedSet<TopicPartition> subscribed() {
+    SortedSet<TopicIdPartition> subscribed() {
         return reconciliation.subscribed();
     }
 

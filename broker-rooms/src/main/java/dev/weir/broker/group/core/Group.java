@@ -6,9 +6,9 @@ import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicRefusal;
 import dev.weir.broker.group.classic.core.Generation;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -257,7 +257,7 @@ final class Group {
         answer(progressed.call(), refusal, refused, turn);
     }
 
-    private static Optional<TopicImage> topic(TopicPartition partition, ClusterImage image) {
+    private static Optional<TopicImage> topic(TopicIdPartition partition, ClusterImage image) {
         return image.topics().topic(partition.topicId());
     }
 
@@ -285,7 +285,7 @@ final class Group {
     }
 
     /// Whether a member is at work there. Of one that does not say what it reads, nobody knows.
-    private boolean isOwned(TopicPartition partition, ClusterImage image) {
+    private boolean isOwned(TopicIdPartition partition, ClusterImage image) {
         var topic = topic(partition, image).map(TopicImage::name);
         return contents.owner(partition).isPresent()
                 || classic.snapshot().mayRead(topic.orElse(""));
@@ -343,7 +343,7 @@ final class Group {
     private static void answer(
             long call,
             Optional<ClassicRefusal> refusal,
-            List<TopicPartition> refused,
+            List<TopicIdPartition> refused,
             GroupTurn turn) {
         turn.say(new GroupEffect.ProgressTaken(call, refusal, refused));
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
 import java.util.Collections;
@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 public final class GroupContents {
 
     private final SortedMap<String, MemberState> members = new TreeMap<>();
-    private final SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
+    private final SortedMap<TopicIdPartition, CommittedOffset> offsets = new TreeMap<>();
     private final Map<Wish, FirstSight> sights = new HashMap<>();
-    private final Map<TopicPartition, String> owners = new HashMap<>();
+    private final Map<TopicIdPartition, String> owners = new HashMap<>();
     private long emptySinceMs;
     private long heapBytes;
 
@@ -127,12 +127,12 @@ public final class GroupContents {
     }
 
     /// Who has a partition in hands.
-    public Optional<String> owner(TopicPartition partition) {
+    public Optional<String> owner(TopicIdPartition partition) {
         return Optional.ofNullable(owners.get(partition));
     }
 
     /// What was committed, by partition.
-    public SortedMap<TopicPartition, CommittedOffset> offsets() {
+    public SortedMap<TopicIdPartition, CommittedOffset> offsets() {
         return Collections.unmodifiableSortedMap(offsets);
     }
 
@@ -147,7 +147,7 @@ public final class GroupContents {
     }
 
     /// Whether a partition was made after the group first wanted its topic.
-    boolean isYounger(String topic, TopicPartition partition) {
+    boolean isYounger(String topic, TopicIdPartition partition) {
         return sight(Wish.topic(topic))
                 .filter(sight -> sight.shows(partition.topicId(), partition.partition()))
                 .isEmpty();

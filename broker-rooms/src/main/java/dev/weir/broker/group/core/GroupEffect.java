@@ -3,7 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicAnswer;
 import dev.weir.broker.group.classic.core.ClassicRefusal;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.Optional;
@@ -34,14 +34,14 @@ public sealed interface GroupEffect {
     ///   from its first record if nothing is committed
     record Given(
             String topic,
-            TopicPartition partition,
+            TopicIdPartition partition,
             OptionalLong committedOffset,
             boolean isYounger) {}
 
     /// The answer to a member's commit.
     ///
     /// @param refused partitions whose offsets were not taken, because they are not its own
-    record CommitAnswered(long to, long requestId, List<TopicPartition> refused)
+    record CommitAnswered(long to, long requestId, List<TopicIdPartition> refused)
             implements GroupEffect {}
 
     /// A stream has no member any more.
@@ -76,11 +76,11 @@ public sealed interface GroupEffect {
     /// @param why nothing was taken; empty if something was
     /// @param refused partitions whose offsets were not stored, because their topic is deleted or
     ///   the member's epoch is stale
-    record ProgressTaken(long to, Optional<ClassicRefusal> why, List<TopicPartition> refused)
+    record ProgressTaken(long to, Optional<ClassicRefusal> why, List<TopicIdPartition> refused)
             implements Answer {}
 
     /// How far the group got.
-    record OffsetsShown(long to, SortedMap<TopicPartition, CommittedOffset> offsets)
+    record OffsetsShown(long to, SortedMap<TopicIdPartition, CommittedOffset> offsets)
             implements Answer {}
 
     /// The answer to a call from outside; no refusal means done.

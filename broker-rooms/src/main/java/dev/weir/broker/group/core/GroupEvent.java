@@ -2,7 +2,7 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicEvent;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Optional;
 import java.util.SortedMap;
@@ -38,7 +38,7 @@ public sealed interface GroupEvent {
             long stream,
             long requestId,
             long memberEpoch,
-            SortedMap<TopicPartition, CommittedOffset> offsets)
+            SortedMap<TopicIdPartition, CommittedOffset> offsets)
             implements OfConsumers {}
 
     /// The member goes for good.
@@ -62,7 +62,7 @@ public sealed interface GroupEvent {
             MemberClient client,
             SubscriptionChanges changes,
             int rebalanceTimeoutMs,
-            Optional<SortedSet<TopicPartition>> owned)
+            Optional<SortedSet<TopicIdPartition>> owned)
             implements OfConsumers {}
 
     /// A member without a stream goes.
@@ -89,7 +89,7 @@ public sealed interface GroupEvent {
     record Progressed(
             long call,
             ClassicEvent.Who who,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
             boolean supportsMemberEpoch)
             implements GroupEvent {
 
@@ -97,7 +97,7 @@ public sealed interface GroupEvent {
         public Progressed(
                 long call,
                 ClassicEvent.Who who,
-                SortedMap<TopicPartition, CommittedOffset> offsets) {
+                SortedMap<TopicIdPartition, CommittedOffset> offsets) {
             this(call, who, offsets, true);
         }
     }
@@ -108,8 +108,8 @@ public sealed interface GroupEvent {
     /// Somebody outside of the group sets offsets, or forgets them.
     record OffsetsSet(
             long call,
-            SortedMap<TopicPartition, CommittedOffset> offsets,
-            SortedSet<TopicPartition> removed)
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            SortedSet<TopicIdPartition> removed)
             implements GroupEvent {}
 
     /// Somebody wants to see the group.

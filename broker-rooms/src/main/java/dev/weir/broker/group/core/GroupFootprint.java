@@ -5,9 +5,9 @@ import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.ConsumerWork;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -159,7 +159,7 @@ final class GroupFootprint {
         return new Growth(bytes, partitions(topics.stream()) * HeapSizes.ASSIGNED_PARTITION_BYTES);
     }
 
-    private Growth ofOffsets(Map<TopicPartition, CommittedOffset> offsets) {
+    private Growth ofOffsets(Map<TopicIdPartition, CommittedOffset> offsets) {
         long bytes = 0;
         var stored = contents.offsets();
         for (var offset : offsets.entrySet()) {

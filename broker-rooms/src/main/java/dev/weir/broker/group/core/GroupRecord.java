@@ -3,7 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.Generation;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 /// One fact that a coordinator writes down. The last one of each [#key] holds, so the log of them
 /// can be compacted; what comes from applying them in order is all that a new coordinator knows.
@@ -22,7 +22,7 @@ public sealed interface GroupRecord {
         record OfMember(String group, String memberId) implements Key {}
 
         /// A group's offset in a partition.
-        record OfOffset(String group, TopicPartition partition) implements Key {}
+        record OfOffset(String group, TopicIdPartition partition) implements Key {}
 
         /// A group's first sight of what it wants.
         record OfWish(String group, Wish wish) implements Key {}
@@ -86,7 +86,7 @@ public sealed interface GroupRecord {
     }
 
     /// A group got so far.
-    record OffsetSaved(String group, TopicPartition partition, CommittedOffset offset)
+    record OffsetSaved(String group, TopicIdPartition partition, CommittedOffset offset)
             implements GroupRecord {
         @Override
         public Key key() {
@@ -95,7 +95,7 @@ public sealed interface GroupRecord {
     }
 
     /// A group's offset in a partition is forgotten.
-    record OffsetRemoved(String group, TopicPartition partition) implements GroupRecord {
+    record OffsetRemoved(String group, TopicIdPartition partition) implements GroupRecord {
         @Override
         public Key key() {
             return new Key.OfOffset(group, partition);

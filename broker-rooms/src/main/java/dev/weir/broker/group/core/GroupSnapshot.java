@@ -4,7 +4,7 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.group.classic.core.ClassicSnapshot;
 import dev.weir.broker.group.classic.core.ClassicState;
 import dev.weir.broker.group.classic.core.Generation;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Collections;
 import java.util.HashMap;
@@ -30,8 +30,8 @@ public record GroupSnapshot(
         String name,
         Assignor assignor,
         List<Member> members,
-        SortedSet<TopicPartition> subscribed,
-        SortedMap<TopicPartition, CommittedOffset> offsets,
+        SortedSet<TopicIdPartition> subscribed,
+        SortedMap<TopicIdPartition, CommittedOffset> offsets,
         long idleSinceMs,
         ClassicSnapshot classic,
         boolean isConsumerProtocol) {
@@ -46,7 +46,7 @@ public record GroupSnapshot(
             MemberState state,
             boolean isConnected,
             long removedAtMs,
-            SortedSet<TopicPartition> target) {
+            SortedSet<TopicIdPartition> target) {
         /// Returns whether the member still has to release or receive partitions.
         boolean isReconciling() {
             return state.isLettingGo() || !state.assigned().equals(target);
@@ -67,7 +67,7 @@ public record GroupSnapshot(
     }
 
     /// All partitions that members want or have, or in which the group got somewhere.
-    public SortedSet<TopicPartition> partitions() {
+    public SortedSet<TopicIdPartition> partitions() {
         var partitions = new TreeSet<>(subscribed);
         partitions.addAll(offsets.keySet());
         partitions.addAll(owners().keySet());
@@ -75,8 +75,8 @@ public record GroupSnapshot(
     }
 
     /// Ids of the members that have partitions in their hands, by partition.
-    public Map<TopicPartition, String> owners() {
-        var owners = new HashMap<TopicPartition, String>();
+    public Map<TopicIdPartition, String> owners() {
+        var owners = new HashMap<TopicIdPartition, String>();
         for (var member : members) {
             var state = member.state();
             state.grants().keySet().forEach(partition -> owners.put(partition, state.memberId()));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -75,11 +75,11 @@ final class Loads {
         return byTopic.getOrDefault(topicId, new TreeSet<>());
     }
 
-    void give(Candidate candidate, TopicPartition partition) {
+    void give(Candidate candidate, TopicIdPartition partition) {
         reorder(candidate, () -> candidate.gets.add(partition));
     }
 
-    void take(Candidate candidate, TopicPartition partition) {
+    void take(Candidate candidate, TopicIdPartition partition) {
         reorder(candidate, () -> candidate.gets.remove(partition));
     }
 

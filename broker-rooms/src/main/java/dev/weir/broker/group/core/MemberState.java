@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Collections;
 import java.util.SortedMap;
@@ -25,7 +25,7 @@ public record MemberState(
         GroupSubscription subscription,
         int rebalanceTimeoutMs,
         long epoch,
-        SortedMap<TopicPartition, Grant> grants) {
+        SortedMap<TopicIdPartition, Grant> grants) {
 
     /// Copies the grants.
     public MemberState {
@@ -48,8 +48,8 @@ public record MemberState(
     }
 
     /// What it may read.
-    SortedSet<TopicPartition> assigned() {
-        var assigned = new TreeSet<TopicPartition>();
+    SortedSet<TopicIdPartition> assigned() {
+        var assigned = new TreeSet<TopicIdPartition>();
         grants.forEach(
                 (partition, grant) -> {
                     if (grant.isAssigned()) {
@@ -64,7 +64,7 @@ public record MemberState(
                 memberId, instanceId, client, newSubscription, rebalanceTimeoutMs, epoch, grants);
     }
 
-    MemberState with(long newEpoch, SortedMap<TopicPartition, Grant> newGrants) {
+    MemberState with(long newEpoch, SortedMap<TopicIdPartition, Grant> newGrants) {
         return new MemberState(
                 memberId,
                 instanceId,

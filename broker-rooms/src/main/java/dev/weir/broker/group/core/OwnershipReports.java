@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.OptionalLong;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class OwnershipReports {
     private long postponedUntilMs = Presence.NEVER;
 
     /// Records the owned partitions of a heartbeat with the given member epoch.
-    void reported(long epoch, Set<TopicPartition> partitions) {
+    void reported(long epoch, Set<TopicIdPartition> partitions) {
         owned = digest(partitions);
         reportEpoch = epoch;
         postponedUntilMs = Presence.NEVER;
@@ -60,7 +60,7 @@ final class OwnershipReports {
     }
 
     /// Returns a 64-bit hash that does not depend on the order of the partitions.
-    private static OptionalLong digest(Set<TopicPartition> partitions) {
+    private static OptionalLong digest(Set<TopicIdPartition> partitions) {
         long sum = 0;
         for (var partition : partitions) {
             var id = partition.topicId();

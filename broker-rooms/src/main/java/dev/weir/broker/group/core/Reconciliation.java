@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +22,7 @@ final class Reconciliation {
     private final String group;
     private final Supplier<GroupConfig> config;
     private final GroupContents contents;
-    private Map<String, SortedSet<TopicPartition>> target = Map.of();
+    private Map<String, SortedSet<TopicIdPartition>> target = Map.of();
     private boolean isTargetStale = true;
     private boolean isDue = true;
 
@@ -52,8 +52,8 @@ final class Reconciliation {
     }
 
     /// All partitions that members want.
-    SortedSet<TopicPartition> subscribed() {
-        var subscribed = new TreeSet<TopicPartition>();
+    SortedSet<TopicIdPartition> subscribed() {
+        var subscribed = new TreeSet<TopicIdPartition>();
         target.values().forEach(subscribed::addAll);
         return subscribed;
     }
@@ -108,7 +108,7 @@ final class Reconciliation {
             return Optional.empty();
         }
         long epoch = member.epoch() + 1;
-        SortedMap<TopicPartition, Grant> grants = new TreeMap<>(member.grants());
+        SortedMap<TopicIdPartition, Grant> grants = new TreeMap<>(member.grants());
         grants.replaceAll(
                 (partition, grant) ->
                         grant.isAssigned() && !should.contains(partition)
@@ -125,7 +125,7 @@ final class Reconciliation {
 
     /// The member's target assignment. A member that joined after it was computed keeps what it
     /// has.
-    SortedSet<TopicPartition> should(MemberState member) {
+    SortedSet<TopicIdPartition> should(MemberState member) {
         var should = target.get(member.memberId());
         if (should != null) {
             return should;
@@ -156,7 +156,7 @@ final class Reconciliation {
         return given;
     }
 
-    private GroupEffect.Given given(String topic, TopicPartition partition) {
+    private GroupEffect.Given given(String topic, TopicIdPartition partition) {
         var committed = contents.offsets().get(partition);
         return new GroupEffect.Given(
                 topic,

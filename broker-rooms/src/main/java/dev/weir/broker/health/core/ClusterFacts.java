@@ -3,12 +3,12 @@ package dev.weir.broker.health.core;
 
 import dev.weir.broker.survey.core.Survey;
 import dev.weir.broker.survey.core.Trend;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public record ClusterFacts(
         ClusterImage image,
         ConfigResolver configs,
         OptionalInt leaderId,
-        SortedMap<TopicPartition, Long> ill,
+        SortedMap<TopicIdPartition, Long> ill,
         Map<Integer, Long> fencedSinceMs,
         Survey survey,
         Map<String, Trend> trends,

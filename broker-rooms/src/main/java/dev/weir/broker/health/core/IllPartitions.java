@@ -7,8 +7,8 @@ import dev.weir.broker.explain.core.PartitionFacts;
 import dev.weir.broker.explain.core.Words;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ record IllPartitions(
         private @Nullable Example example;
         private long sinceMs = Long.MAX_VALUE;
 
-        void add(TopicImage of, TopicPartition id, PartitionState now, long since) {
+        void add(TopicImage of, TopicIdPartition id, PartitionState now, long since) {
             if (example == null) {
                 example = new Example(of, id.partition(), now);
             }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +22,13 @@ final class FaultReports {
 
     private final int nodeId;
     private final UUID incarnation;
-    private SortedMap<TopicPartition, ReplicaFault> faults = new TreeMap<>();
+    private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
 
     /// What the current controller was told; `null` where it may have heard a report that was not
     /// answered, or was made for another controller.
-    private @Nullable SortedMap<TopicPartition, ReplicaFault> told = new TreeMap<>();
+    private @Nullable SortedMap<TopicIdPartition, ReplicaFault> told = new TreeMap<>();
 
-    private SortedMap<TopicPartition, ReplicaFault> reported = new TreeMap<>();
+    private SortedMap<TopicIdPartition, ReplicaFault> reported = new TreeMap<>();
     private long activation = -1;
     private long reportedTo;
     private long number;
@@ -41,7 +41,7 @@ final class FaultReports {
     }
 
     /// What is wrong now.
-    void found(SortedMap<TopicPartition, ReplicaFault> found) {
+    void found(SortedMap<TopicIdPartition, ReplicaFault> found) {
         faults = found;
     }
 

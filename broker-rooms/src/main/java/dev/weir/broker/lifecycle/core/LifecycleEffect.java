@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.IsrOutcome;
 
 import java.util.SortedSet;
@@ -32,10 +32,10 @@ public sealed interface LifecycleEffect {
     record Beat() implements LifecycleEffect {}
 
     /// Read where the logs of these replicas end; [LifecycleEvent.LogEnds] is due.
-    record ReadLogEnds(SortedSet<TopicPartition> partitions) implements LifecycleEffect {}
+    record ReadLogEnds(SortedSet<TopicIdPartition> partitions) implements LifecycleEffect {}
 
     /// Tell a leader what became of its proposal.
-    record AnswerIsr(TopicPartition partition, long proposalNumber, IsrOutcome outcome)
+    record AnswerIsr(TopicIdPartition partition, long proposalNumber, IsrOutcome outcome)
             implements LifecycleEffect {}
 
     /// The cluster counts on this broker, or no longer does.

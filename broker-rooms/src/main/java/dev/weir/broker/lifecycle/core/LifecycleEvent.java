@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.ReplicaEffect;
 
 import java.util.SortedMap;
@@ -24,23 +24,23 @@ public sealed interface LifecycleEvent {
     record ImageFollowed(ClusterImage image) implements LifecycleEvent {}
 
     /// What [LifecycleEffect.ReadLogEnds] asked for; replicas that cannot be read are missing.
-    record LogEnds(SortedMap<TopicPartition, LogEnd> ends) implements LifecycleEvent {}
+    record LogEnds(SortedMap<TopicIdPartition, LogEnd> ends) implements LifecycleEvent {}
 
     /// A leader wants another ISR. [LifecycleEffect.AnswerIsr] is due.
-    record IsrProposed(TopicPartition partition, ReplicaEffect.ProposeIsr proposal)
+    record IsrProposed(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal)
             implements LifecycleEvent {}
 
     /// A leader proves durability after a change to `fsync`. The image answers.
-    record FsyncCovered(TopicPartition partition, ReplicaEffect.ConfirmFsync confirmation)
+    record FsyncCovered(TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation)
             implements LifecycleEvent {}
 
     /// A follower keeps committed records that the leader of an epoch lacks. The image answers.
-    record LeaderLacksRecords(TopicPartition partition, int leaderEpoch)
+    record LeaderLacksRecords(TopicIdPartition partition, int leaderEpoch)
             implements LifecycleEvent {}
 
     /// The replicas with which something is wrong though the directory works, all of them. When
     /// they change.
-    record FaultyReplicas(SortedMap<TopicPartition, ReplicaFault> faults)
+    record FaultyReplicas(SortedMap<TopicIdPartition, ReplicaFault> faults)
             implements LifecycleEvent {}
 
     /// A data directory failed.

@@ -4,11 +4,11 @@ package dev.weir.broker.lifecycle.core;
 import dev.weir.broker.lifecycle.core.LifecycleEvent.FsyncCovered;
 import dev.weir.broker.lifecycle.core.LifecycleEvent.IsrProposed;
 import dev.weir.broker.lifecycle.core.LifecycleEvent.LeaderLacksRecords;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Refusal;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.IsrOutcome;
 
 import java.util.LinkedHashMap;
@@ -25,9 +25,11 @@ final class PartitionRequests {
     private final int nodeId;
     private final UUID incarnation;
     private final int requestsMax;
-    private final LinkedHashMap<TopicPartition, IsrProposed> proposals = new LinkedHashMap<>();
-    private final LinkedHashMap<TopicPartition, FsyncCovered> confirmations = new LinkedHashMap<>();
-    private final LinkedHashMap<TopicPartition, LeaderLacksRecords> lacking = new LinkedHashMap<>();
+    private final LinkedHashMap<TopicIdPartition, IsrProposed> proposals = new LinkedHashMap<>();
+    private final LinkedHashMap<TopicIdPartition, FsyncCovered> confirmations =
+            new LinkedHashMap<>();
+    private final LinkedHashMap<TopicIdPartition, LeaderLacksRecords> lacking =
+            new LinkedHashMap<>();
     private int underWay;
 
     PartitionRequests(int nodeId, UUID incarnation, int requestsMax) {
@@ -86,9 +88,7 @@ final class PartitionRequests {
                 incarnation,
                 proposal.leaderEpoch(),
                 proposal.partitionEpoch(),
-                proposal.isr().stream()
-                        .map(m -> new ControllerCommand.IsrMember(m.nodeId(), m.incarnation()))
-                        .toList());
+                proposal.isr());
     }
 
     private ControllerCommand command(FsyncCovered covered) {

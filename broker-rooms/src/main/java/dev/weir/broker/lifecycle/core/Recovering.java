@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 final class Recovering {
 
     private final int nodeId;
-    private final TreeSet<TopicPartition> partitions = new TreeSet<>();
+    private final TreeSet<TopicIdPartition> partitions = new TreeSet<>();
     private ClusterImage seen = ClusterImage.EMPTY;
     private long seenActivation = -1;
     private long nextReportMs;
@@ -51,7 +51,7 @@ final class Recovering {
         }
         boolean grew = false;
         for (int index = 0; index < topic.partitions().size(); index++) {
-            var one = new TopicPartition(topic.topicId(), index);
+            var one = new TopicIdPartition(topic.topicId(), index);
             if (topic.partitions().get(index).recovering().contains(nodeId)) {
                 grew |= partitions.add(one);
             } else {
@@ -67,7 +67,7 @@ final class Recovering {
     }
 
     /// @return the replicas whose ends are to be read and reported now; empty if none
-    SortedSet<TopicPartition> due(long nowMs) {
+    SortedSet<TopicIdPartition> due(long nowMs) {
         if (isReporting || partitions.isEmpty() || nowMs < nextReportMs) {
             return new TreeSet<>();
         }

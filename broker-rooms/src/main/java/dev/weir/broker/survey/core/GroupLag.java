@@ -4,7 +4,7 @@ package dev.weir.broker.survey.core;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.survey.core.NodeReport.GroupReport;
 import dev.weir.broker.survey.core.NodeReport.LedPartition;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.LogBounds;
 
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ public record GroupLag(
     /// @param unread the lag; empty without a committed offset, and while no leader reports the end
     /// @param behindMs as for the group
     public record PartitionLag(
-            TopicPartition id,
+            TopicIdPartition id,
             String owner,
             OptionalLong committed,
             OptionalLong unread,
@@ -57,7 +57,7 @@ public record GroupLag(
     /// @param nowMs wall time
     public static GroupLag of(
             GroupReport group,
-            Map<TopicPartition, LedPartition> ends,
+            Map<TopicIdPartition, LedPartition> ends,
             Map<Place, Long> oldestUnread,
             long nowMs) {
         var partitions = new ArrayList<PartitionLag>();
@@ -95,7 +95,7 @@ public record GroupLag(
     }
 
     private static PartitionLag ofPartition(
-            TopicPartition id,
+            TopicIdPartition id,
             GroupReport group,
             @Nullable LedPartition led,
             Map<Place, Long> oldestUnread,
@@ -119,10 +119,10 @@ public record GroupLag(
     }
 
     /// A record, by its place.
-    public record Place(TopicPartition partition, long offset) {}
+    public record Place(TopicIdPartition partition, long offset) {}
 
     /// The first unread records of a group, whose times tell how far it is behind.
-    static List<Place> firstUnread(GroupReport group, Map<TopicPartition, LedPartition> ends) {
+    static List<Place> firstUnread(GroupReport group, Map<TopicIdPartition, LedPartition> ends) {
         var places = new ArrayList<Place>();
         for (var entry : group.offsets().entrySet()) {
             var id = entry.getKey();

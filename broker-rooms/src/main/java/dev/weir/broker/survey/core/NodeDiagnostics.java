@@ -2,7 +2,7 @@
 package dev.weir.broker.survey.core;
 
 import dev.weir.broker.problem.core.NodeProblem;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +45,7 @@ public record NodeDiagnostics(
     /// @param count how many have it
     /// @param example the one that has had it longest
     /// @param durationMs how long `example` has had it, at least
-    public record ReplicaFault(Kind kind, int count, TopicPartition example, long durationMs) {
+    public record ReplicaFault(Kind kind, int count, TopicIdPartition example, long durationMs) {
 
         /// The fault of a replica.
         public enum Kind {

@@ -3,7 +3,7 @@ package dev.weir.broker.survey.core;
 
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,7 @@ public record NodeReport(
     /// @param startOffset of the first record that is there
     /// @param endOffset exclusive, of what is committed
     public record LedPartition(
-            TopicPartition id,
+            TopicIdPartition id,
             long sizeBytes,
             long bytesPerSecond,
             OptionalLong lastWriteMs,
@@ -82,9 +82,9 @@ public record NodeReport(
     ///   was later; meaningless while it has members
     public record GroupReport(
             GroupSummary summary,
-            Map<TopicPartition, CommittedOffset> offsets,
-            Map<TopicPartition, String> owners,
-            SortedSet<TopicPartition> subscribed,
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            Map<TopicIdPartition, String> owners,
+            SortedSet<TopicIdPartition> subscribed,
             Map<String, String> memberLabels,
             long idleSinceMs) {}
 }

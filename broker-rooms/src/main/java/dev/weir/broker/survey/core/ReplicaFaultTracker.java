@@ -2,7 +2,7 @@
 package dev.weir.broker.survey.core;
 
 import dev.weir.broker.survey.core.NodeDiagnostics.ReplicaFault;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
 import java.util.EnumMap;
@@ -18,7 +18,7 @@ public final class ReplicaFaultTracker {
     ///
     /// @param position the high watermark of a stalled replica, so that progress starts a new
     ///   measurement; 0 for the other kinds
-    public record Observation(ReplicaFault.Kind kind, TopicPartition partition, long position) {}
+    public record Observation(ReplicaFault.Kind kind, TopicIdPartition partition, long position) {}
 
     private Map<Observation, Long> sinceMs = Map.of();
 

@@ -3,7 +3,7 @@ package dev.weir.broker.survey.core;
 
 import dev.weir.broker.survey.core.GroupLag.Place;
 import dev.weir.broker.survey.core.NodeReport.LedPartition;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,7 +27,7 @@ import java.util.UUID;
 public record Survey(
         long atMs,
         SortedMap<Integer, NodeReport> nodes,
-        Map<TopicPartition, LedPartition> partitions,
+        Map<TopicIdPartition, LedPartition> partitions,
         SortedMap<String, GroupLag> groups,
         Map<UUID, List<String>> readers) {
 
@@ -70,8 +70,8 @@ public record Survey(
         return places;
     }
 
-    private static Map<TopicPartition, LedPartition> partitions(Collection<NodeReport> reports) {
-        var partitions = new HashMap<TopicPartition, LedPartition>();
+    private static Map<TopicIdPartition, LedPartition> partitions(Collection<NodeReport> reports) {
+        var partitions = new HashMap<TopicIdPartition, LedPartition>();
         for (var report : reports) {
             for (var partition : report.partitions()) {
                 // While a leader changes two may tell; who has more is the newer one.

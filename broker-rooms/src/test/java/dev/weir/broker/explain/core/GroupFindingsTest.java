@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupFixture;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver.Source;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.replica.core.LogBounds;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -26,7 +26,7 @@ class GroupFindingsTest {
             new Setting("offsets.retention.ms", "1000000", Source.FILE);
 
     private final GroupFixture groups = new GroupFixture();
-    private final Map<TopicPartition, LogBounds> bounds = new HashMap<>();
+    private final Map<TopicIdPartition, LogBounds> bounds = new HashMap<>();
 
     @BeforeEach
     void twoEmptyPartitions() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.ConfigScope;
@@ -12,7 +13,6 @@ import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -180,7 +180,7 @@ final class Scene {
                                 3,
                                 7,
                                 false,
-                                new DeletedRecords(deletedBelow, 3))));
+                                new DeletionBoundary(deletedBelow, 3))));
         records.addAll(happened);
         return ClusterImage.EMPTY.with(records);
     }

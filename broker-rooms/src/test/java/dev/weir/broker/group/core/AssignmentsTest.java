@@ -5,8 +5,8 @@ import static dev.weir.broker.group.core.GroupFixture.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 
@@ -56,7 +56,7 @@ class AssignmentsTest {
             var target = Assignments.of(topics.image, members);
 
             // Then
-            var given = new ArrayList<TopicPartition>();
+            var given = new ArrayList<TopicIdPartition>();
             for (var member : members) {
                 var gets = target.get(member.memberId());
                 assertThat(gets)
@@ -78,7 +78,7 @@ class AssignmentsTest {
     }
 
     private void assertEven(
-            List<MemberState> members, Map<String, SortedSet<TopicPartition>> target) {
+            List<MemberState> members, Map<String, SortedSet<TopicIdPartition>> target) {
         for (var rich : members) {
             for (var poor : members) {
                 var movable =
@@ -172,36 +172,36 @@ class AssignmentsTest {
         return new TreeSet<>(List.of(names));
     }
 
-    private static TreeSet<TopicPartition> partitions(int... numbers) {
-        var partitions = new TreeSet<TopicPartition>();
+    private static TreeSet<TopicIdPartition> partitions(int... numbers) {
+        var partitions = new TreeSet<TopicIdPartition>();
         for (int number : numbers) {
             partitions.add(partition("t", number));
         }
         return partitions;
     }
 
-    private TreeSet<TopicPartition> allPartitions() {
-        var all = new TreeSet<TopicPartition>();
+    private TreeSet<TopicIdPartition> allPartitions() {
+        var all = new TreeSet<TopicIdPartition>();
         for (var topic : topics.image.topics().all()) {
             for (int i = 0; i < topic.partitions().size(); i++) {
-                all.add(new TopicPartition(topic.topicId(), i));
+                all.add(new TopicIdPartition(topic.topicId(), i));
             }
         }
         return all;
     }
 
-    private static TreeSet<TopicPartition> some(TreeSet<TopicPartition> free, Random random) {
-        var some = new TreeSet<TopicPartition>();
+    private static TreeSet<TopicIdPartition> some(TreeSet<TopicIdPartition> free, Random random) {
+        var some = new TreeSet<TopicIdPartition>();
         free.removeIf(partition -> random.nextInt(5) == 0 && some.add(partition));
         return some;
     }
 
-    private String name(TopicPartition partition) {
+    private String name(TopicIdPartition partition) {
         return topics.image.topics().topic(partition.topicId()).orElseThrow().name();
     }
 
     private static MemberState member(
-            String id, Assignor assignor, TreeSet<String> wants, TreeSet<TopicPartition> has) {
+            String id, Assignor assignor, TreeSet<String> wants, TreeSet<TopicIdPartition> has) {
         return member(id, assignor, "", wants, has);
     }
 
@@ -210,8 +210,8 @@ class AssignmentsTest {
             Assignor assignor,
             String rack,
             TreeSet<String> wants,
-            TreeSet<TopicPartition> has) {
-        var grants = new TreeMap<TopicPartition, Grant>();
+            TreeSet<TopicIdPartition> has) {
+        var grants = new TreeMap<TopicIdPartition, Grant>();
         has.forEach(partition -> grants.put(partition, Grant.at(1)));
         return new MemberState(
                 id,

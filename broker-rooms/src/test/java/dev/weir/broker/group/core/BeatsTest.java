@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.group.classic.core.ClassicAnswer;
 import dev.weir.broker.group.classic.core.ClassicEvent;
 import dev.weir.broker.group.classic.core.ClassicRefusal;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +25,7 @@ class BeatsTest {
         return (GroupEffect.BeatAnswered) effect;
     }
 
-    private static Collection<TopicPartition> partitions(GroupEffect effect) {
+    private static Collection<TopicIdPartition> partitions(GroupEffect effect) {
         return answered(effect).partitions().orElseThrow().stream()
                 .map(GroupEffect.Given::partition)
                 .toList();
@@ -92,7 +92,7 @@ class BeatsTest {
         assertThat(commit("a", 2, 11)).isEqualTo(List.of());
     }
 
-    private List<TopicPartition> commit(String memberId, int epoch, long offset) {
+    private List<TopicIdPartition> commit(String memberId, int epoch, long offset) {
         var who = new ClassicEvent.Who(memberId, "", epoch);
         var taken = (GroupEffect.ProgressTaken) groups.progress(who, partition("t", 0), offset);
         assertThat(taken.why()).isEmpty();
@@ -177,8 +177,8 @@ class BeatsTest {
         assertThat(partitions(groups.beat("c", 1, null, "t"))).hasSize(2);
     }
 
-    private static final TopicPartition T0 = partition("t", 0);
-    private static final TopicPartition T1 = partition("t", 1);
+    private static final TopicIdPartition T0 = partition("t", 0);
+    private static final TopicIdPartition T1 = partition("t", 1);
 
     /// Leaves member a with t-0 in epoch 2 and member b with t-1, both acknowledged.
     private void shareTwoPartitions() {

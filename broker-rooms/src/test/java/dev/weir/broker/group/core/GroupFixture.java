@@ -2,16 +2,16 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicEvent;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -129,15 +129,15 @@ public final class GroupFixture {
                 0,
                 0,
                 false,
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
     static UUID topicId(String name) {
         return new UUID(7, name.hashCode());
     }
 
-    public static TopicPartition partition(String topic, int number) {
-        return new TopicPartition(topicId(topic), number);
+    public static TopicIdPartition partition(String topic, int number) {
+        return new TopicIdPartition(topicId(topic), number);
     }
 
     /// A new member.
@@ -184,7 +184,10 @@ public final class GroupFixture {
     /// @param owned what it says that it reads; `null` if that has not changed
     /// @return the answer, or `null` while there is none
     GroupEffect beat(
-            String memberId, long epoch, @Nullable Collection<TopicPartition> owned, String topic) {
+            String memberId,
+            long epoch,
+            @Nullable Collection<TopicIdPartition> owned,
+            String topic) {
         return beat(memberId, "", epoch, owned, topic);
     }
 
@@ -192,7 +195,7 @@ public final class GroupFixture {
             String memberId,
             String instanceId,
             long epoch,
-            @Nullable Collection<TopicPartition> owned,
+            @Nullable Collection<TopicIdPartition> owned,
             String topic) {
         long call = ++streams;
         var changes =
@@ -215,7 +218,7 @@ public final class GroupFixture {
     }
 
     /// Somebody without a stream says how far the group got in a partition.
-    GroupEffect progress(ClassicEvent.Who who, TopicPartition partition, long offset) {
+    GroupEffect progress(ClassicEvent.Who who, TopicIdPartition partition, long offset) {
         long call = ++streams;
         var committed = new CommittedOffset(offset, OptionalInt.of(3), "words", time().wallMs());
         on(new GroupEvent.Progressed(call, who, new TreeMap<>(Map.of(partition, committed))));
@@ -242,7 +245,7 @@ public final class GroupFixture {
         take(shard.on(GROUP, event, time()));
     }
 
-    public void commit(long stream, long epoch, TopicPartition partition, long offset) {
+    public void commit(long stream, long epoch, TopicIdPartition partition, long offset) {
         on(
                 new GroupEvent.Committed(
                         stream,
@@ -254,7 +257,7 @@ public final class GroupFixture {
                                         new CommittedOffset(offset, "", time().wallMs())))));
     }
 
-    void setOffset(TopicPartition partition, long offset) {
+    void setOffset(TopicIdPartition partition, long offset) {
         var committed = new CommittedOffset(offset, "", time().wallMs());
         on(
                 new GroupEvent.OffsetsSet(
@@ -297,7 +300,7 @@ public final class GroupFixture {
                 .orElse(null);
     }
 
-    Collection<TopicPartition> partitions(long stream) {
+    Collection<TopicIdPartition> partitions(long stream) {
         return assignment(stream).partitions().stream().map(GroupEffect.Given::partition).toList();
     }
 

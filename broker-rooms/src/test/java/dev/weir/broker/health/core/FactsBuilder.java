@@ -18,15 +18,15 @@ import dev.weir.broker.survey.core.NodeReport.LedPartition;
 import dev.weir.broker.survey.core.NodeReport.Machine;
 import dev.weir.broker.survey.core.Survey;
 import dev.weir.broker.survey.core.Trend;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -49,7 +49,7 @@ import java.util.stream.IntStream;
 /// test changes something: node 1 is the controller, leads the partition and evaluates.
 final class FactsBuilder {
 
-    static final TopicPartition PARTITION = new TopicPartition(new UUID(1, 1), 0);
+    static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 1), 0);
     static final long NOW_MS = 1_000_000_000_000L;
     static final long END_OFFSET = 1_000;
 
@@ -135,7 +135,7 @@ final class FactsBuilder {
             String name,
             int members,
             boolean isSubscribed,
-            Map<TopicPartition, CommittedOffset> offsets,
+            Map<TopicIdPartition, CommittedOffset> offsets,
             long idleMs) {
         var state = members == 0 ? GroupSummary.State.EMPTY : GroupSummary.State.STABLE;
         groups.add(
@@ -150,7 +150,7 @@ final class FactsBuilder {
 
     ClusterFacts build() {
         var image = image();
-        var ill = new TreeMap<TopicPartition, Long>();
+        var ill = new TreeMap<TopicIdPartition, Long>();
         if (partitionLeader.isEmpty() || isr.size() < IDS.size()) {
             ill.put(PARTITION, 5_000L);
         }
@@ -232,7 +232,7 @@ final class FactsBuilder {
                                 3,
                                 7,
                                 false,
-                                new DeletedRecords(0, 3))));
+                                new DeletionBoundary(0, 3))));
         IDS.stream()
                 .filter(id -> !node(id).isRegistered)
                 .forEach(id -> records.add(new BrokerRemoved(id, id)));

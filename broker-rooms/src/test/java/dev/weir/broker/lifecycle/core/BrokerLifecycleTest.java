@@ -10,11 +10,11 @@ import static dev.weir.broker.lifecycle.core.LifecycleScript.of;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Refusal;
 import dev.weir.metadata.controller.core.ReplicaFault;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerUnfenced;
@@ -30,7 +30,7 @@ import java.util.UUID;
 
 class BrokerLifecycleTest {
 
-    private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
+    private static final TopicIdPartition PARTITION = new TopicIdPartition(TOPIC, 0);
 
     private final LifecycleScript script = new LifecycleScript();
 
@@ -348,23 +348,23 @@ class BrokerLifecycleTest {
         assertThat(call(script.pass(50)).command()).isEqualTo(report(2));
     }
 
-    private List<LifecycleEffect> offline(TopicPartition... partitions) {
+    private List<LifecycleEffect> offline(TopicIdPartition... partitions) {
         return script.on(new LifecycleEvent.FaultyReplicas(faults(partitions)));
     }
 
-    private static ControllerCommand report(long number, TopicPartition... partitions) {
+    private static ControllerCommand report(long number, TopicIdPartition... partitions) {
         return new ControllerCommand.ReportFaultyReplicas(
                 NODE, PROCESS, number, faults(partitions));
     }
 
-    private static TreeMap<TopicPartition, ReplicaFault> faults(TopicPartition... partitions) {
-        var faults = new TreeMap<TopicPartition, ReplicaFault>();
+    private static TreeMap<TopicIdPartition, ReplicaFault> faults(TopicIdPartition... partitions) {
+        var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
         List.of(partitions).forEach(partition -> faults.put(partition, ReplicaFault.OFFLINE));
         return faults;
     }
 
-    private static TreeMap<TopicPartition, ControllerCommand.LogEnd> ends() {
-        var ends = new TreeMap<TopicPartition, ControllerCommand.LogEnd>();
+    private static TreeMap<TopicIdPartition, ControllerCommand.LogEnd> ends() {
+        var ends = new TreeMap<TopicIdPartition, ControllerCommand.LogEnd>();
         ends.put(PARTITION, new ControllerCommand.LogEnd(3, 99));
         return ends;
     }

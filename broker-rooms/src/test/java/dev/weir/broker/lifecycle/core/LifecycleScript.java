@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -11,7 +12,6 @@ import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -189,7 +189,7 @@ final class LifecycleScript {
                                 1,
                                 1,
                                 false,
-                                DeletedRecords.NONE)));
+                                DeletionBoundary.NONE)));
     }
 
     /// The one call among effects.

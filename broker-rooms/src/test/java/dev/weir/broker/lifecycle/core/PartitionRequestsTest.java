@@ -10,13 +10,13 @@ import static dev.weir.broker.lifecycle.core.LifecycleScript.of;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.lifecycle.core.LifecycleEffect.AnswerIsr;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Refusal;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.replica.core.IsrMember;
 import dev.weir.replica.core.IsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
 
@@ -47,14 +47,12 @@ class PartitionRequestsTest {
         assertThat(call.command())
                 .isEqualTo(
                         new ControllerCommand.AlterPartition(
-                                new TopicPartition(TOPIC, 0),
+                                new TopicIdPartition(TOPIC, 0),
                                 NODE,
                                 PROCESS,
                                 3,
                                 4,
-                                List.of(
-                                        new ControllerCommand.IsrMember(NODE, PROCESS),
-                                        new ControllerCommand.IsrMember(1, OTHER))));
+                                List.of(new IsrMember(NODE, PROCESS), new IsrMember(1, OTHER))));
         // A repeated one says the same, to the byte.
         script.unknown(call.callId());
         assertThat(call(propose(0, 1)).command()).isEqualTo(call.command());
@@ -74,7 +72,7 @@ class PartitionRequestsTest {
                         3,
                         5,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         assertThat(script.committed(accepted.callId(), new CommandResult.PartitionNow(state)))
                 .contains(answer(0, 1, new IsrOutcome.Accepted(3, 5, List.of(NODE, 1), List.of())));
 
@@ -132,7 +130,7 @@ class PartitionRequestsTest {
         var covered = new TreeSet<>(List.of(1, NODE));
         var event =
                 new LifecycleEvent.FsyncCovered(
-                        new TopicPartition(TOPIC, 0),
+                        new TopicIdPartition(TOPIC, 0),
                         new ReplicaEffect.ConfirmFsync(3, 4, covered));
 
         var call = call(script.on(event));
@@ -140,7 +138,7 @@ class PartitionRequestsTest {
         assertThat(call.command())
                 .isEqualTo(
                         new ControllerCommand.ConfirmFsync(
-                                new TopicPartition(TOPIC, 0), NODE, PROCESS, 3, 4, covered));
+                                new TopicIdPartition(TOPIC, 0), NODE, PROCESS, 3, 4, covered));
         assertThat(script.unknown(call.callId())).isEmpty();
     }
 
@@ -148,7 +146,7 @@ class PartitionRequestsTest {
         var isr = List.of(new IsrMember(NODE, PROCESS), new IsrMember(1, OTHER));
         return script.on(
                 new LifecycleEvent.IsrProposed(
-                        new TopicPartition(TOPIC, partition),
+                        new TopicIdPartition(TOPIC, partition),
                         new ReplicaEffect.ProposeIsr(number, 3, 4, isr)));
     }
 
@@ -157,6 +155,6 @@ class PartitionRequestsTest {
     }
 
     private static AnswerIsr answer(int partition, long number, IsrOutcome outcome) {
-        return new AnswerIsr(new TopicPartition(TOPIC, partition), number, outcome);
+        return new AnswerIsr(new TopicIdPartition(TOPIC, partition), number, outcome);
     }
 }

@@ -8,7 +8,7 @@ import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.survey.core.GroupLag.Place;
 import dev.weir.broker.survey.core.NodeReport.GroupReport;
 import dev.weir.broker.survey.core.NodeReport.LedPartition;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.junit.jupiter.api.Test;
 
@@ -23,13 +23,13 @@ class GroupLagTest {
     private static final UUID TOPIC = new UUID(1, 1);
     private static final long NOW_MS = 1_000_000;
 
-    private final Map<TopicPartition, CommittedOffset> offsets = new HashMap<>();
-    private final Map<TopicPartition, LedPartition> ends = new HashMap<>();
+    private final Map<TopicIdPartition, CommittedOffset> offsets = new HashMap<>();
+    private final Map<TopicIdPartition, LedPartition> ends = new HashMap<>();
     private final Map<Place, Long> times = new HashMap<>();
-    private final TreeSet<TopicPartition> subscribed = new TreeSet<>();
+    private final TreeSet<TopicIdPartition> subscribed = new TreeSet<>();
 
-    private static TopicPartition partition(int number) {
-        return new TopicPartition(TOPIC, number);
+    private static TopicIdPartition partition(int number) {
+        return new TopicIdPartition(TOPIC, number);
     }
 
     private void holds(int number, long start, long end) {

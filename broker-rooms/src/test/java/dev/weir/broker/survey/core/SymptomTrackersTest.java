@@ -7,7 +7,7 @@ import dev.weir.broker.survey.core.NodeDiagnostics.FailingRequests;
 import dev.weir.broker.survey.core.NodeDiagnostics.ReplicaFault;
 import dev.weir.broker.survey.core.NodeDiagnostics.ReplicaFault.Kind;
 import dev.weir.broker.survey.core.ReplicaFaultTracker.Observation;
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 
 import org.junit.jupiter.api.Test;
 
@@ -17,10 +17,10 @@ import java.util.UUID;
 
 class SymptomTrackersTest {
 
-    private static final TopicPartition FIRST = new TopicPartition(new UUID(1, 1), 0);
-    private static final TopicPartition SECOND = new TopicPartition(new UUID(1, 1), 1);
+    private static final TopicIdPartition FIRST = new TopicIdPartition(new UUID(1, 1), 0);
+    private static final TopicIdPartition SECOND = new TopicIdPartition(new UUID(1, 1), 1);
 
-    private static Observation uncommitted(TopicPartition partition, long highWatermark) {
+    private static Observation uncommitted(TopicIdPartition partition, long highWatermark) {
         return new Observation(Kind.STALLED, partition, highWatermark);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Refused;
@@ -23,7 +24,6 @@ import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -93,7 +93,7 @@ public final class ActiveController {
 
     /// Partitions that changed, and nothing else did: only they may have to follow. With many
     /// partitions a look at all of them for each change is most of what a controller does.
-    private final TreeSet<TopicPartition> changed = new TreeSet<>();
+    private final TreeSet<TopicIdPartition> changed = new TreeSet<>();
 
     /// @param settings times and limits
     /// @param configRules the keys that exist
@@ -417,7 +417,7 @@ public final class ActiveController {
     private void changed(List<MetadataRecord> records) {
         for (var record : records) {
             if (record instanceof PartitionChanged of) {
-                changed.add(new TopicPartition(of.topicId(), of.partition()));
+                changed.add(new TopicIdPartition(of.topicId(), of.partition()));
             } else {
                 isUpkeepDue = true;
             }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
 
@@ -72,13 +72,13 @@ public sealed interface CommandResult {
     /// The outcome of an ordered election.
     ///
     /// @param changed partitions that have another leader now; the others could not change
-    record Elected(SortedSet<TopicPartition> changed) implements CommandResult {}
+    record Elected(SortedSet<TopicIdPartition> changed) implements CommandResult {}
 
     /// Records are deleted.
     ///
     /// @param partitions those in which that is so now; the others have another leader epoch or are
     ///   gone, or there were too many at once
-    record Deleted(SortedSet<TopicPartition> partitions) implements CommandResult {}
+    record Deleted(SortedSet<TopicIdPartition> partitions) implements CommandResult {}
 
     /// Who votes in the quorum after the change.
     ///

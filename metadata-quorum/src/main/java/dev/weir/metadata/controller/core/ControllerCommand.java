@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.Author;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.List;
@@ -262,7 +263,7 @@ public sealed interface ControllerCommand {
     /// @param partitionEpoch the partition epoch that the change is based on
     /// @param isr the proposed in-sync replicas with the incarnation that justified each
     record AlterPartition(
-            TopicPartition partition,
+            TopicIdPartition partition,
             int leaderId,
             UUID leaderIncarnation,
             int leaderEpoch,
@@ -280,7 +281,7 @@ public sealed interface ControllerCommand {
     /// @param partitionEpoch the partition epoch it has seen: above the one of the change
     /// @param covered members whose durable ends were counted; must include ISR and ELR
     record ConfirmFsync(
-            TopicPartition partition,
+            TopicIdPartition partition,
             int leaderId,
             UUID leaderIncarnation,
             int leaderEpoch,
@@ -296,7 +297,7 @@ public sealed interface ControllerCommand {
     /// @param incarnation the asking process
     /// @param leaderEpoch the epoch of the leader that lacks them
     record ReportLackingLeader(
-            TopicPartition partition, int nodeId, UUID incarnation, int leaderEpoch)
+            TopicIdPartition partition, int nodeId, UUID incarnation, int leaderEpoch)
             implements ControllerCommand {}
 
     /// A broker that an unclean restart dropped from ISR or ELR tells where its logs end, for an
@@ -305,7 +306,7 @@ public sealed interface ControllerCommand {
     /// @param nodeId the asking broker
     /// @param incarnation the asking process
     /// @param ends partitions in which it is `recovering`, with the ends of its logs
-    record ReportLogEnds(int nodeId, UUID incarnation, SortedMap<TopicPartition, LogEnd> ends)
+    record ReportLogEnds(int nodeId, UUID incarnation, SortedMap<TopicIdPartition, LogEnd> ends)
             implements ControllerCommand {}
 
     /// With which of its replicas something is wrong although their directory works. Answered by
@@ -320,7 +321,7 @@ public sealed interface ControllerCommand {
             int nodeId,
             UUID incarnation,
             long number,
-            SortedMap<TopicPartition, ReplicaFault> faults)
+            SortedMap<TopicIdPartition, ReplicaFault> faults)
             implements ControllerCommand {}
 
     /// Gives partitions back to their preferred leaders, or orders an unclean election; answered by
@@ -330,11 +331,11 @@ public sealed interface ControllerCommand {
     /// @param kind what may lead
     /// @param salvagedNode for an unclean election after a salvage: the replica that is to lead
     record ElectLeaders(
-            SortedSet<TopicPartition> partitions, ElectionKind kind, OptionalInt salvagedNode)
+            SortedSet<TopicIdPartition> partitions, ElectionKind kind, OptionalInt salvagedNode)
             implements ControllerCommand {
 
         /// An election in which the controller chooses the leader.
-        public ElectLeaders(SortedSet<TopicPartition> partitions, ElectionKind kind) {
+        public ElectLeaders(SortedSet<TopicIdPartition> partitions, ElectionKind kind) {
             this(partitions, kind, OptionalInt.empty());
         }
     }
@@ -343,7 +344,7 @@ public sealed interface ControllerCommand {
     /// that does not name.
     ///
     /// @param partitions what is to go, with the epoch of the leader that has it committed
-    record DeleteRecords(SortedMap<TopicPartition, DeletedRecords> partitions)
+    record DeleteRecords(SortedMap<TopicIdPartition, DeletionBoundary> partitions)
             implements ControllerCommand {}
 
     /// Reports the topic defaults in a node's configuration file; answered by [CommandResult.Done].
@@ -407,12 +408,6 @@ public sealed interface ControllerCommand {
         /// @param topicName the topic's name
         record OfTopic(String topicName) implements ConfigTarget {}
     }
-
-    /// One proposed ISR member.
-    ///
-    /// @param nodeId the member
-    /// @param incarnation the process whose session ends justified it
-    record IsrMember(int nodeId, UUID incarnation) {}
 
     /// Where a log ends.
     ///

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.BrokerRules;
 import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Comparator;
@@ -55,7 +55,7 @@ record DecisionContext(
 
     /// Whether a node is out for this partition until something brings it back: fenced, unknown, or
     /// with a failed directory, or with a replica that it cannot use.
-    boolean isGone(TopicPartition id, PartitionState partition, int nodeId) {
+    boolean isGone(TopicIdPartition id, PartitionState partition, int nodeId) {
         return image.brokers().broker(nodeId).map(BrokerState::isFenced).orElse(true)
                 || fault(id, nodeId).filter(ReplicaFault.OFFLINE::equals).isPresent()
                 || hasLostLog(id, nodeId)
@@ -63,18 +63,18 @@ record DecisionContext(
     }
 
     /// Whether files of the replica's log are missing or corrupt.
-    boolean hasLostLog(TopicPartition id, int nodeId) {
+    boolean hasLostLog(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.LOST::equals).isPresent();
     }
 
     /// Whether a running node holds files of the partition that only a salvage can use.
-    boolean needsSalvage(TopicPartition id, int nodeId) {
+    boolean needsSalvage(TopicIdPartition id, int nodeId) {
         return streams.contains(nodeId)
                 && (hasLostLog(id, nodeId)
                         || fault(id, nodeId).filter(ReplicaFault.REFILLING::equals).isPresent());
     }
 
-    private Optional<ReplicaFault> fault(TopicPartition id, int nodeId) {
+    private Optional<ReplicaFault> fault(TopicIdPartition id, int nodeId) {
         return image.brokers()
                 .broker(nodeId)
                 .flatMap(broker -> faults.of(id, nodeId, broker.incarnation()))
@@ -82,12 +82,12 @@ record DecisionContext(
     }
 
     /// Whether the replica's disk takes no more records.
-    boolean isFull(TopicPartition id, int nodeId) {
+    boolean isFull(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.FULL::equals).isPresent();
     }
 
     /// Returns whether the replica waits for a disk that is far slower than those of other nodes.
-    boolean isSlow(TopicPartition id, int nodeId) {
+    boolean isSlow(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.SLOW::equals).isPresent();
     }
 
@@ -100,13 +100,13 @@ record DecisionContext(
     }
 
     /// Whether a node can serve this partition now: not gone, and its stream is up.
-    boolean isLive(TopicPartition id, PartitionState partition, int nodeId) {
+    boolean isLive(TopicIdPartition id, PartitionState partition, int nodeId) {
         return streams.contains(nodeId) && !isGone(id, partition, nodeId);
     }
 
     /// Whether a live node should be given leadership: not about to stop, not stuck, not drained,
     /// and nothing is wrong with its replica.
-    boolean isFit(TopicPartition id, int nodeId) {
+    boolean isFit(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).isEmpty()
                 && !unfit.contains(nodeId)
                 && !BrokerRules.isDrained(image.configs(), nodeId)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.Optional;
 import java.util.SortedMap;
@@ -16,7 +16,7 @@ import java.util.UUID;
 final class FaultyReplicas {
 
     private record Report(
-            UUID incarnation, long number, SortedMap<TopicPartition, ReplicaFault> faults) {
+            UUID incarnation, long number, SortedMap<TopicIdPartition, ReplicaFault> faults) {
 
         boolean isNewerThan(Report other) {
             return !incarnation.equals(other.incarnation) || number > other.number;
@@ -43,7 +43,7 @@ final class FaultyReplicas {
     }
 
     /// What the node's current process said of its replica.
-    Optional<ReplicaFault> of(TopicPartition partition, int nodeId, UUID incarnation) {
+    Optional<ReplicaFault> of(TopicIdPartition partition, int nodeId, UUID incarnation) {
         var report = byNode.get(nodeId);
         return report != null && report.incarnation().equals(incarnation)
                 ? Optional.ofNullable(report.faults().get(partition))

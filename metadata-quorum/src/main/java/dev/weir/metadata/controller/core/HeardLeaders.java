@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Optional;
@@ -22,14 +22,14 @@ final class HeardLeaders {
     /// @param sinceOffset metadata offset from which it is known
     private record Awaited(int leaderEpoch, long sinceOffset) {}
 
-    private final TreeMap<TopicPartition, Awaited> awaited = new TreeMap<>();
+    private final TreeMap<TopicIdPartition, Awaited> awaited = new TreeMap<>();
 
     /// Begins with the image of a new activation.
     void start(ClusterImage image) {
         awaited.clear();
         for (var topic : image.topics().all()) {
             for (var partition = 0; partition < topic.partitions().size(); partition++) {
-                look(new TopicPartition(topic.topicId(), partition), image);
+                look(new TopicIdPartition(topic.topicId(), partition), image);
             }
         }
     }
@@ -46,8 +46,8 @@ final class HeardLeaders {
     }
 
     /// Partitions whose leader has been heard.
-    SortedSet<TopicPartition> heard(ClusterImage pending, BrokerSessions sessions) {
-        var heard = new TreeSet<TopicPartition>();
+    SortedSet<TopicIdPartition> heard(ClusterImage pending, BrokerSessions sessions) {
+        var heard = new TreeSet<TopicIdPartition>();
         awaited.forEach(
                 (partition, leadership) -> {
                     var isHeard =
@@ -71,7 +71,7 @@ final class HeardLeaders {
                 : pending.brokers().broker(state.leader().getAsInt()).map(sessions::metadataOffset);
     }
 
-    private void look(TopicPartition partition, ClusterImage image) {
+    private void look(TopicIdPartition partition, ClusterImage image) {
         var state = image.topics().partition(partition).orElseThrow();
         if (state.recovering().isEmpty() || state.leader().isEmpty()) {
             awaited.remove(partition);

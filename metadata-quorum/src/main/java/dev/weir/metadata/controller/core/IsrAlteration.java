@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterPartition;
-import dev.weir.metadata.controller.core.ControllerCommand.IsrMember;
 import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.BrokerState;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 
@@ -63,7 +63,7 @@ final class IsrAlteration {
     }
 
     private static Optional<String> problem(
-            IsrMember member, TopicPartition id, PartitionState state, DecisionContext context) {
+            IsrMember member, TopicIdPartition id, PartitionState state, DecisionContext context) {
         var nodeId = member.nodeId();
         var broker = context.image().brokers().broker(nodeId);
         if (!broker.map(BrokerState::incarnation).equals(Optional.of(member.incarnation()))) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportLackingLeader;
 import dev.weir.metadata.controller.core.Refusal.Code;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 
@@ -24,7 +24,9 @@ final class LackingLeader {
         var id = command.partition();
         var known = context.image().topics().partition(id);
         if (known.isEmpty()) {
-            return Decision.refuse(Code.UNKNOWN_PARTITION, "there is no partition " + id);
+            return Decision.refuse(
+                    Code.UNKNOWN_PARTITION,
+                    "there is no partition " + id.topicId() + "/" + id.partition());
         }
         var refusal = Incarnations.refusal(command.nodeId(), command.incarnation(), context);
         if (refusal.isPresent()) {
@@ -51,7 +53,7 @@ final class LackingLeader {
     }
 
     private static PartitionState ledByWhoHasThem(
-            TopicPartition id,
+            TopicIdPartition id,
             PartitionState state,
             ReportLackingLeader command,
             DecisionContext context) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.BrokerRules;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 
@@ -54,7 +54,7 @@ final class LeaderBalance {
                         && deprived.contains(state.replicas().getFirst())) {
                     var topicId = topic.topicId();
                     var index = partition;
-                    OrderedElection.preferred(new TopicPartition(topicId, index), state, context)
+                    OrderedElection.preferred(new TopicIdPartition(topicId, index), state, context)
                             .map(next -> Membership.asOneChangeOf(state, next))
                             .map(next -> PartitionChanged.to(topicId, index, next))
                             .ifPresent(records::add);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Comparator;
@@ -28,7 +28,7 @@ final class LeaderElector {
     ///
     /// @return empty if it has it
     static Optional<PartitionState> repaired(
-            TopicPartition id, PartitionState partition, DecisionContext context) {
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var next = settle(id, partition, context);
         var isSame =
                 next.leader().equals(partition.leader())
@@ -41,7 +41,7 @@ final class LeaderElector {
 
     /// As [#repaired], but without counting epochs as one change.
     static PartitionState settle(
-            TopicPartition id, PartitionState partition, DecisionContext context) {
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var liveIsr = live(id, partition, partition.isr(), context);
         if (!liveIsr.isEmpty()) {
             var min = context.minInsyncReplicas(id.topicId(), partition);
@@ -72,7 +72,7 @@ final class LeaderElector {
     /// will hold when it is restored is not certain. Only where another member leads: it may be the
     /// last hope.
     private static PartitionState withoutFailed(
-            TopicPartition id, PartitionState partition, DecisionContext context) {
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var next = partition;
         for (var node : partition.replicas()) {
             if (context.hasFailedDirectory(partition, node) || context.hasLostLog(id, node)) {
@@ -92,7 +92,7 @@ final class LeaderElector {
 
     /// Takes the gone members from the ISR.
     private static PartitionState withoutGone(
-            TopicPartition id,
+            TopicIdPartition id,
             PartitionState partition,
             DecisionContext context,
             int minInsyncReplicas) {
@@ -110,7 +110,7 @@ final class LeaderElector {
     /// A member whose disk is full leaves while another one can go on: every produce would wait for
     /// it until it counts as too far behind.
     private static List<Integer> withoutFull(
-            TopicPartition id,
+            TopicIdPartition id,
             List<Integer> members,
             PartitionState partition,
             DecisionContext context) {
@@ -120,7 +120,7 @@ final class LeaderElector {
 
     /// Removes slow members unless writes would then be rejected, which is worse than waiting.
     private static List<Integer> withoutSlow(
-            TopicPartition id,
+            TopicIdPartition id,
             List<Integer> members,
             PartitionState partition,
             DecisionContext context,
@@ -130,7 +130,7 @@ final class LeaderElector {
     }
 
     private static boolean someoneCanLead(
-            TopicPartition id,
+            TopicIdPartition id,
             List<Integer> members,
             PartitionState partition,
             DecisionContext context) {
@@ -141,7 +141,7 @@ final class LeaderElector {
     /// Members about to stop leave while enough others stay: otherwise every produce would wait for
     /// a process that has ended until its session is over.
     private static List<Integer> withoutStopping(
-            TopicPartition id,
+            TopicIdPartition id,
             List<Integer> members,
             PartitionState partition,
             DecisionContext context,
@@ -151,7 +151,7 @@ final class LeaderElector {
     }
 
     private static PartitionState withLiveLeader(
-            TopicPartition id,
+            TopicIdPartition id,
             PartitionState before,
             PartitionState next,
             List<Integer> liveIsr,
@@ -173,13 +173,13 @@ final class LeaderElector {
 
     /// A leader whose stream is merely down is judged when its session ends, not before.
     private static boolean hasPresentLeader(
-            TopicPartition id, PartitionState partition, DecisionContext context) {
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
         return partition.leader().isPresent()
                 && !context.isGone(id, partition, partition.leader().getAsInt());
     }
 
     private static List<Integer> live(
-            TopicPartition id,
+            TopicIdPartition id,
             PartitionState partition,
             List<Integer> nodes,
             DecisionContext context) {
@@ -187,7 +187,7 @@ final class LeaderElector {
     }
 
     /// The first that is fit, in the order of the replicas; the first at all if none is.
-    private static int fittest(TopicPartition id, List<Integer> live, DecisionContext context) {
+    private static int fittest(TopicIdPartition id, List<Integer> live, DecisionContext context) {
         return live.stream()
                 .filter(node -> context.isFit(id, node))
                 .findFirst()
@@ -195,7 +195,7 @@ final class LeaderElector {
     }
 
     private static OptionalInt longest(
-            TopicPartition id, PartitionState partition, DecisionContext context) {
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var members = partition.recovering();
         if (members.isEmpty()
                 || !members.stream().allMatch(n -> context.isLive(id, partition, n))) {
@@ -222,7 +222,7 @@ final class LeaderElector {
     }
 
     private static Optional<ControllerCommand.LogEnd> end(
-            TopicPartition id, int node, DecisionContext context) {
+            TopicIdPartition id, int node, DecisionContext context) {
         return context.image()
                 .brokers()
                 .broker(node)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.Refusal.Code;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Optional;
@@ -16,7 +16,7 @@ import java.util.UUID;
 /// @param leaderEpoch the epoch it leads in
 /// @param partitionEpoch the partition epoch it has seen
 record LeaderRequest(
-        TopicPartition partition,
+        TopicIdPartition partition,
         int leaderId,
         UUID leaderIncarnation,
         int leaderEpoch,

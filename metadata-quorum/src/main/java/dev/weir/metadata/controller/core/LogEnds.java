@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.name.TopicPartition;
 
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,16 +20,16 @@ final class LogEnds {
     /// @param end where its log ends
     private record Report(UUID incarnation, LogEnd end) {}
 
-    private final TreeMap<TopicPartition, TreeMap<Integer, Report>> byPartition = new TreeMap<>();
+    private final TreeMap<TopicIdPartition, TreeMap<Integer, Report>> byPartition = new TreeMap<>();
 
-    void put(TopicPartition partition, int nodeId, UUID incarnation, LogEnd end) {
+    void put(TopicIdPartition partition, int nodeId, UUID incarnation, LogEnd end) {
         byPartition
                 .computeIfAbsent(partition, _ -> new TreeMap<>())
                 .put(nodeId, new Report(incarnation, end));
     }
 
     /// What the node's current incarnation reported.
-    Optional<LogEnd> of(TopicPartition partition, int nodeId, UUID incarnation) {
+    Optional<LogEnd> of(TopicIdPartition partition, int nodeId, UUID incarnation) {
         var ends = byPartition.get(partition);
         return ends == null
                 ? Optional.empty()

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectLeaders;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.Refusal.Code;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
@@ -21,7 +21,7 @@ final class OrderedElection {
 
     static Decision decide(ElectLeaders command, DecisionContext context) {
         var records = new ArrayList<MetadataRecord>();
-        var changed = new TreeSet<TopicPartition>();
+        var changed = new TreeSet<TopicIdPartition>();
         for (var id : command.partitions()) {
             var state = context.image().topics().partition(id);
             if (context.image().topics().topic(id.topicId()).isEmpty()) {
@@ -29,7 +29,9 @@ final class OrderedElection {
                 continue;
             }
             if (state.isEmpty()) {
-                return Decision.refuse(Code.UNKNOWN_PARTITION, "there is no partition " + id);
+                return Decision.refuse(
+                        Code.UNKNOWN_PARTITION,
+                        "there is no partition " + id.topicId() + "/" + id.partition());
             }
             if (command.kind() == ElectionKind.UNCLEAN
                     && command.salvagedNode().isEmpty()
@@ -52,7 +54,7 @@ final class OrderedElection {
     }
 
     /// The election could choose an emptied replica, and all others would then follow it.
-    private static Decision salvageRequired(TopicPartition id, DecisionContext context) {
+    private static Decision salvageRequired(TopicIdPartition id, DecisionContext context) {
         var topic = context.image().topics().topic(id.topicId()).orElseThrow().name();
         return Decision.refuse(
                 Code.SALVAGE_REQUIRED,
@@ -69,7 +71,7 @@ final class OrderedElection {
     }
 
     private static Optional<PartitionState> elect(
-            ElectionKind kind, TopicPartition id, PartitionState state, DecisionContext context) {
+            ElectionKind kind, TopicIdPartition id, PartitionState state, DecisionContext context) {
         return switch (kind) {
             case PREFERRED -> preferred(id, state, context);
             case UNCLEAN -> unclean(id, state, context);
@@ -78,7 +80,7 @@ final class OrderedElection {
 
     /// The state in which the first replica leads; empty if it does, or cannot.
     static Optional<PartitionState> preferred(
-            TopicPartition id, PartitionState state, DecisionContext context) {
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
         var preferred = state.replicas().getFirst();
         var canLead =
                 !state.isLedBy(preferred)
@@ -101,7 +103,7 @@ final class OrderedElection {
 
     /// Members that recover first: they once had everything that was committed.
     private static Optional<PartitionState> unclean(
-            TopicPartition id, PartitionState state, DecisionContext context) {
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
         if (state.leader().isPresent()) {
             return confirmed(state);
         }

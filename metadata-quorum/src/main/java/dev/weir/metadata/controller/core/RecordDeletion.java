@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.DeleteRecords;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.RecordsDeleted;
 
@@ -19,7 +19,7 @@ final class RecordDeletion {
 
     static Decision decide(DeleteRecords command, DecisionContext context) {
         var records = new ArrayList<MetadataRecord>();
-        var deleted = new TreeSet<TopicPartition>();
+        var deleted = new TreeSet<TopicIdPartition>();
         for (var one : command.partitions().entrySet()) {
             var id = one.getKey();
             var wanted = one.getValue();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.TopicRules;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.DirectoryFailed;
@@ -129,7 +129,7 @@ final class Registration {
             for (var partition = 0; partition < topic.partitions().size(); partition++) {
                 var state = topic.partitions().get(partition);
                 if (state.replicas().contains(command.nodeId())) {
-                    var id = new TopicPartition(topic.topicId(), partition);
+                    var id = new TopicIdPartition(topic.topicId(), partition);
                     var next = next(id, state, command, unproven, mayLack, registered);
                     if (!next.equals(state)) {
                         var change = Membership.asOneChangeOf(state, next);
@@ -142,7 +142,7 @@ final class Registration {
     }
 
     private static PartitionState next(
-            TopicPartition id,
+            TopicIdPartition id,
             PartitionState state,
             RegisterBroker command,
             Set<UUID> unproven,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ final class ReplicaPlacement {
                         0,
                         0,
                         false,
-                        DeletedRecords.NONE);
+                        DeletionBoundary.NONE);
         count(state);
         count(state, ownReplicas, ownLeaderships);
         return state;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.name.TopicPartition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -35,7 +35,7 @@ final class Upkeep {
     /// @param heard partitions whose leader was heard, so that no member has to recover any more
     /// @return empty if nothing is left to do
     static List<MetadataRecord> next(
-            DecisionContext context, SortedSet<Integer> ended, SortedSet<TopicPartition> heard) {
+            DecisionContext context, SortedSet<Integer> ended, SortedSet<TopicIdPartition> heard) {
         var records = new ArrayList<MetadataRecord>();
         if (!context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)) {
             records.add(
@@ -77,7 +77,7 @@ final class Upkeep {
                 if (records.size() >= max) {
                     return records;
                 }
-                var id = new TopicPartition(topic.topicId(), partition);
+                var id = new TopicIdPartition(topic.topicId(), partition);
                 LeaderElector.repaired(id, topic.partitions().get(partition), context)
                         .map(next -> PartitionChanged.to(id.topicId(), id.partition(), next))
                         .ifPresent(records::add);
@@ -88,7 +88,7 @@ final class Upkeep {
 
     /// The same for some partitions, of which nothing else changed.
     static List<MetadataRecord> repairs(
-            DecisionContext context, SortedSet<TopicPartition> partitions) {
+            DecisionContext context, SortedSet<TopicIdPartition> partitions) {
         var records = new ArrayList<MetadataRecord>();
         for (var id : partitions) {
             context.image()

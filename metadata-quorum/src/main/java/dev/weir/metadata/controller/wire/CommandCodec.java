@@ -15,14 +15,15 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.AuthorCodec;
 import dev.weir.metadata.codec.ProtoValues;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ReplicaFault;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.v1.AlterPartition;
 import dev.weir.metadata.v1.BrokerProcess;
@@ -258,7 +259,7 @@ public final class CommandCodec {
                 natural(message.getLeaderEpoch(), "leader epoch"),
                 natural(message.getPartitionEpoch(), "partition epoch"),
                 message.getIsrList().stream()
-                        .map(one -> new ControllerCommand.IsrMember(nodeId(one), incarnation(one)))
+                        .map(one -> new IsrMember(nodeId(one), incarnation(one)))
                         .toList());
     }
 
@@ -314,7 +315,7 @@ public final class CommandCodec {
     }
 
     private static ControllerCommand ends(ReportLogEnds message) {
-        var ends = new TreeMap<TopicPartition, ControllerCommand.LogEnd>();
+        var ends = new TreeMap<TopicIdPartition, ControllerCommand.LogEnd>();
         for (var end : message.getEndsList()) {
             ends.put(
                     partition(end.getPartition()),
@@ -342,7 +343,7 @@ public final class CommandCodec {
     }
 
     private static ControllerCommand faults(ReportFaultyReplicas message) {
-        var faults = new TreeMap<TopicPartition, ReplicaFault>();
+        var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
         for (var one : message.getReplicasList()) {
             faults.put(partition(one.getPartition()), known(ReplicaFault.class, one.getFault()));
         }
@@ -366,11 +367,11 @@ public final class CommandCodec {
     }
 
     private static ControllerCommand deletion(DeleteRecords message) {
-        var partitions = new TreeMap<TopicPartition, DeletedRecords>();
+        var partitions = new TreeMap<TopicIdPartition, DeletionBoundary>();
         for (var one : message.getPartitionsList()) {
             var deletion = ProtoValues.record(one);
             partitions.put(
-                    new TopicPartition(deletion.topicId(), deletion.partition()),
+                    new TopicIdPartition(deletion.topicId(), deletion.partition()),
                     deletion.deleted());
         }
         return new ControllerCommand.DeleteRecords(partitions);

@@ -10,12 +10,12 @@ import static dev.weir.metadata.codec.ProtoValues.proto;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.ProtoValues;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.Refusal;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.v1.Committed;
@@ -203,7 +203,7 @@ public final class OutcomeCodec {
         return ProtoValues.record(message).state();
     }
 
-    private static TopicPartitions named(Collection<TopicPartition> partitions) {
+    private static TopicPartitions named(Collection<TopicIdPartition> partitions) {
         return TopicPartitions.newBuilder().addAllPartitions(proto(partitions)).build();
     }
 }

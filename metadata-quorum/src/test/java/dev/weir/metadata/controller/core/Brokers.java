@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 final class Brokers {
 
     static final UUID TOPIC = new UUID(1, 1);
-    static final TopicPartition P0 = new TopicPartition(TOPIC, 0);
+    static final TopicIdPartition P0 = new TopicIdPartition(TOPIC, 0);
 
     private Brokers() {}
 
@@ -105,7 +105,7 @@ final class Brokers {
                 5,
                 8,
                 false,
-                DeletedRecords.NONE);
+                DeletionBoundary.NONE);
     }
 
     /// Streams up for exactly `streams`.

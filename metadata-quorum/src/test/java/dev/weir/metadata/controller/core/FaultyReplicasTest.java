@@ -15,13 +15,13 @@ import static dev.weir.metadata.controller.core.ReplicaFault.OFFLINE;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectLeaders;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
-import dev.weir.metadata.controller.core.ControllerCommand.IsrMember;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
 import dev.weir.metadata.controller.core.Refusal.Code;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import org.junit.jupiter.api.Test;
@@ -36,13 +36,17 @@ import java.util.UUID;
 class FaultyReplicasTest {
 
     private static ReportFaultyReplicas report(
-            int node, UUID process, long number, TopicPartition... partitions) {
+            int node, UUID process, long number, TopicIdPartition... partitions) {
         return report(node, process, number, OFFLINE, partitions);
     }
 
     private static ReportFaultyReplicas report(
-            int node, UUID process, long number, ReplicaFault fault, TopicPartition... partitions) {
-        var faults = new TreeMap<TopicPartition, ReplicaFault>();
+            int node,
+            UUID process,
+            long number,
+            ReplicaFault fault,
+            TopicIdPartition... partitions) {
+        var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
         List.of(partitions).forEach(partition -> faults.put(partition, fault));
         return new ReportFaultyReplicas(node, process, number, faults);
     }
@@ -207,7 +211,7 @@ class FaultyReplicasTest {
         var state = partition(3, List.of(1, 3), List.of());
         var join = joining(2);
         var elsewhere = offline(state);
-        elsewhere.faults().put(report(2, incarnation(2), 1, new TopicPartition(P0.topicId(), 1)));
+        elsewhere.faults().put(report(2, incarnation(2), 1, new TopicIdPartition(P0.topicId(), 1)));
 
         assertThat(refused(IsrAlteration.decide(join, offline(state, 2))))
                 .isEqualTo(Code.INELIGIBLE_REPLICA);
@@ -251,7 +255,7 @@ class FaultyReplicasTest {
         log.submit(Brokers.createTopic("orders", 1, 3));
         log.commitAll();
         var topic = log.image.topics().byId().firstKey();
-        var id = new TopicPartition(topic, 0);
+        var id = new TopicIdPartition(topic, 0);
         var leader = log.image.topics().partition(id).orElseThrow().leader().getAsInt();
 
         log.submit(report(leader, incarnation(leader), 1, id));

@@ -12,13 +12,13 @@ import static dev.weir.metadata.controller.core.Brokers.withPartition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult.PartitionNow;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfirmFsync;
-import dev.weir.metadata.controller.core.ControllerCommand.IsrMember;
 import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.PartitionState;
@@ -85,9 +85,9 @@ class IsrAlterationTest {
         assertThat(code(IMAGE, by(2, incarnation(2), P0))).isEqualTo(Code.FENCED_LEADER_EPOCH);
         assertThat(code(IMAGE, by(1, new UUID(0, 0), P0))).isEqualTo(Code.STALE_INCARNATION);
         assertThat(code(IMAGE, by(9, incarnation(9), P0))).isEqualTo(Code.UNKNOWN_BROKER);
-        assertThat(code(IMAGE, by(1, incarnation(1), new TopicPartition(P0.topicId(), 1))))
+        assertThat(code(IMAGE, by(1, incarnation(1), new TopicIdPartition(P0.topicId(), 1))))
                 .isEqualTo(Code.UNKNOWN_PARTITION);
-        assertThat(code(IMAGE, by(1, incarnation(1), new TopicPartition(new UUID(0, 0), 0))))
+        assertThat(code(IMAGE, by(1, incarnation(1), new TopicIdPartition(new UUID(0, 0), 0))))
                 .isEqualTo(Code.UNKNOWN_TOPIC_ID);
     }
 
@@ -153,7 +153,7 @@ class IsrAlterationTest {
         return new AlterPartition(P0, 1, incarnation(1), leaderEpoch, partitionEpoch, List.of(isr));
     }
 
-    private static AlterPartition by(int leader, UUID incarnation, TopicPartition partition) {
+    private static AlterPartition by(int leader, UUID incarnation, TopicIdPartition partition) {
         return new AlterPartition(partition, leader, incarnation, 5, 8, List.of(member(leader)));
     }
 

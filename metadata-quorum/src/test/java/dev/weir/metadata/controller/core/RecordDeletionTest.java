@@ -11,10 +11,10 @@ import static dev.weir.metadata.controller.core.Brokers.withPartition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.DeleteRecords;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.TopicPartition;
-import dev.weir.metadata.record.DeletedRecords;
 
 import org.junit.jupiter.api.Test;
 
@@ -31,18 +31,18 @@ class RecordDeletionTest {
             withPartition(Brokers.live(3), partition(3, List.of(1, 2, 3), List.of()));
 
     private static Decision.Accept delete(
-            ClusterImage image, Map<TopicPartition, DeletedRecords> wanted) {
+            ClusterImage image, Map<TopicIdPartition, DeletionBoundary> wanted) {
         return accepted(
                 CommandDecider.decide(new DeleteRecords(new TreeMap<>(wanted)), allLive(image)));
     }
 
-    private static CommandResult deleted(TopicPartition... partitions) {
+    private static CommandResult deleted(TopicIdPartition... partitions) {
         return new CommandResult.Deleted(new java.util.TreeSet<>(List.of(partitions)));
     }
 
     @Test
     void writesDownWhatALeaderHasCommitted() {
-        var wanted = new DeletedRecords(100, EPOCH);
+        var wanted = new DeletionBoundary(100, EPOCH);
 
         var decision = delete(image, Map.of(P0, wanted));
 
@@ -53,9 +53,9 @@ class RecordDeletionTest {
     @Test
     void whatIsDeletedAlreadyChangesNothing() {
         var before =
-                image.with(delete(image, Map.of(P0, new DeletedRecords(100, EPOCH))).records());
+                image.with(delete(image, Map.of(P0, new DeletionBoundary(100, EPOCH))).records());
 
-        var decision = delete(before, Map.of(P0, new DeletedRecords(99, EPOCH)));
+        var decision = delete(before, Map.of(P0, new DeletionBoundary(99, EPOCH)));
 
         assertThat(decision.result()).isEqualTo(deleted(P0));
         assertThat(decision.records()).isEmpty();
@@ -64,7 +64,7 @@ class RecordDeletionTest {
     @Test
     void anotherLeaderEpochVouchesForNothing() {
         for (int epoch : new int[] {EPOCH - 1, EPOCH + 1}) {
-            var decision = delete(image, Map.of(P0, new DeletedRecords(100, epoch)));
+            var decision = delete(image, Map.of(P0, new DeletionBoundary(100, epoch)));
 
             assertThat(decision.result()).isEqualTo(deleted());
             assertThat(decision.records()).isEmpty();
@@ -73,9 +73,9 @@ class RecordDeletionTest {
 
     @Test
     void aPartitionThatIsGoneLeavesTheOthersAsTheyAre() {
-        var wanted = new DeletedRecords(100, EPOCH);
+        var wanted = new DeletionBoundary(100, EPOCH);
 
-        var decision = delete(image, Map.of(P0, wanted, new TopicPartition(TOPIC, 1), wanted));
+        var decision = delete(image, Map.of(P0, wanted, new TopicIdPartition(TOPIC, 1), wanted));
 
         assertThat(decision.result()).isEqualTo(deleted(P0));
         assertThat(decision.records()).hasSize(1);
@@ -83,7 +83,7 @@ class RecordDeletionTest {
 
     @Test
     void aChangeOfLeaderForgetsNothing() {
-        var wanted = new DeletedRecords(100, EPOCH);
+        var wanted = new DeletionBoundary(100, EPOCH);
         var before = image.with(delete(image, Map.of(P0, wanted)).records());
 
         var next =

@@ -7,6 +7,7 @@ import static dev.weir.metadata.controller.core.Brokers.register;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportLogEnds;
 import dev.weir.metadata.controller.core.ControllerEvent.HeartbeatReceived;
@@ -14,7 +15,6 @@ import dev.weir.metadata.controller.core.ControllerEvent.Identified;
 import dev.weir.metadata.controller.core.ControllerEvent.ProbeFinished;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamClosed;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamOpened;
-import dev.weir.metadata.name.TopicPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ import java.util.UUID;
 class RecoveryTest {
 
     private static final UUID TOPIC = new UUID(8, 8);
-    private static final TopicPartition P0 = new TopicPartition(TOPIC, 0);
+    private static final TopicIdPartition P0 = new TopicIdPartition(TOPIC, 0);
 
     private final OneNodeLog log = OneNodeLog.withBrokers(3);
 
@@ -116,7 +116,7 @@ class RecoveryTest {
     }
 
     private void report(int node, UUID incarnation, LogEnd end) {
-        var ends = new TreeMap<TopicPartition, LogEnd>();
+        var ends = new TreeMap<TopicIdPartition, LogEnd>();
         ends.put(P0, end);
         log.submit(new ReportLogEnds(node, incarnation, ends));
         log.commitAll();

@@ -13,6 +13,7 @@ import static dev.weir.metadata.controller.core.Brokers.withPartition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult.CurrentRegistration;
@@ -22,7 +23,6 @@ import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -230,7 +230,7 @@ class RegistrationTest {
                                     1 << 20,
                                     1 << 20,
                                     false,
-                                    DeletedRecords.NONE)));
+                                    DeletionBoundary.NONE)));
         }
         var image = Brokers.live(3).with(records);
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.wire;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.Author;
-import dev.weir.metadata.record.DeletedRecords;
 import dev.weir.metadata.record.PartitionState;
 
 import java.lang.reflect.ParameterizedType;
@@ -139,7 +139,7 @@ final class RandomValues {
                 random.nextInt(100),
                 random.nextBoolean(),
                 random.nextInt(leaderEpoch + 1),
-                (DeletedRecords) value(DeletedRecords.class));
+                (DeletionBoundary) value(DeletionBoundary.class));
     }
 
     private <T> T any(List<T> values) {
