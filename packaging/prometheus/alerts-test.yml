@@ -33,8 +33,8 @@ tests:
   - name: WeirNoController
     interval: 1m
     input_series:
-      - {series: 'weir_controller_active_controllers{job="weir",instance="node-1"}', values: '1 0x80'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="other"}', values: '1x81'}
+      - {series: 'weir_controller_active{job="weir",instance="node-1"}', values: '1 0x80'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="other"}', values: '1x81'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirNoController, exp_alerts: []}
       - eval_time: 4m
@@ -47,9 +47,9 @@ tests:
   - name: WeirHealthUnknown
     interval: 1m
     input_series:
-      - {series: 'weir_controller_active_controllers{job="weir",instance="node-1"}', values: '1x81'}
+      - {series: 'weir_controller_active{job="weir",instance="node-1"}', values: '1x81'}
       - {series: 'weir_cluster_health_status{job="weir",instance="node-1"}', values: '0 NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="other"}', values: '1x81'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="other"}', values: '1x81'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirHealthUnknown, exp_alerts: []}
@@ -60,48 +60,48 @@ tests:
             exp_annotations:
               runbook: docs/runbook.md#weirhealthunknown
               summary: 'The controller of weir cannot evaluate its health'
-  - name: WeirPartitionsWithoutLeader
+  - name: WeirPartitionsOffline
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_leaderless_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
-      - {series: 'weir_cluster_leaderless_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
-      - {series: 'weir_cluster_leaderless_partitions{job="weir-staging",instance="other"}', values: '0x81'}
+      - {series: 'weir_cluster_offline_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_offline_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_offline_partitions{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirPartitionsWithoutLeader, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirPartitionsOffline, exp_alerts: []}
       - eval_time: 4m
-        alertname: WeirPartitionsWithoutLeader
+        alertname: WeirPartitionsOffline
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirpartitionswithoutleader
+              runbook: docs/runbook.md#weirpartitionsoffline
               summary: 'Partitions without a leader: 3. Nothing is written or read there'
-  - name: WeirWritesRefused
+  - name: WeirPartitionsUnderMinIsr
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_below_minimum_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
-      - {series: 'weir_cluster_below_minimum_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
-      - {series: 'weir_cluster_below_minimum_partitions{job="weir-staging",instance="other"}', values: '0x81'}
+      - {series: 'weir_cluster_under_min_isr_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_under_min_isr_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_under_min_isr_partitions{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirWritesRefused, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirPartitionsUnderMinIsr, exp_alerts: []}
       - eval_time: 4m
-        alertname: WeirWritesRefused
+        alertname: WeirPartitionsUnderMinIsr
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirwritesrefused
+              runbook: docs/runbook.md#weirpartitionsunderminisr
               summary: 'Partitions that take no writes: 3. Too few replicas are in sync'
-  - name: WeirCommittedRecordsCut
+  - name: WeirCommittedRecordsTruncated
     interval: 1m
     input_series:
-      - {series: 'weir_partition_committed_cuts_total{job="weir",instance="node-1"}', values: '0 1x80'}
+      - {series: 'weir_partition_committed_truncations_total{job="weir",instance="node-1"}', values: '0 1x80'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirCommittedRecordsCut, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirCommittedRecordsTruncated, exp_alerts: []}
       - eval_time: 3m
-        alertname: WeirCommittedRecordsCut
+        alertname: WeirCommittedRecordsTruncated
         exp_alerts:
           - exp_labels: {severity: critical, job: weir, instance: node-1}
             exp_annotations:
-              runbook: docs/runbook.md#weircommittedrecordscut
+              runbook: docs/runbook.md#weircommittedrecordstruncated
               summary: 'node-1 gave up records that had been acknowledged'
   - name: WeirDiskFailed
     interval: 1m
@@ -146,20 +146,20 @@ tests:
             exp_annotations:
               runbook: docs/runbook.md#weirquorumatrisk
               summary: 'The metadata quorum of weir cannot lose another voter'
-  - name: WeirNodeAway
+  - name: WeirNodeFenced
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_absent_nodes{job="weir",instance="node-1"}', values: '0 3x80'}
-      - {series: 'weir_cluster_absent_nodes{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
-      - {series: 'weir_cluster_absent_nodes{job="weir-staging",instance="other"}', values: '0x81'}
+      - {series: 'weir_cluster_fenced_nodes{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_fenced_nodes{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_fenced_nodes{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirNodeAway, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirNodeFenced, exp_alerts: []}
       - eval_time: 8m
-        alertname: WeirNodeAway
+        alertname: WeirNodeFenced
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirnodeaway
+              runbook: docs/runbook.md#weirnodefenced
               summary: 'Nodes that are not heard: 3'
   - name: WeirScrapeFailed
     interval: 1m
@@ -175,20 +175,20 @@ tests:
             exp_annotations:
               runbook: docs/runbook.md#weirscrapefailed
               summary: 'node-1 cannot be scraped'
-  - name: WeirReplicasBehind
+  - name: WeirPartitionsUnderReplicated
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_out_of_sync_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
-      - {series: 'weir_cluster_out_of_sync_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
-      - {series: 'weir_cluster_out_of_sync_partitions{job="weir-staging",instance="other"}', values: '0x81'}
+      - {series: 'weir_cluster_under_replicated_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_under_replicated_partitions{job="weir",instance="node-2"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'weir_cluster_under_replicated_partitions{job="weir-staging",instance="other"}', values: '0x81'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirReplicasBehind, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirPartitionsUnderReplicated, exp_alerts: []}
       - eval_time: 33m
-        alertname: WeirReplicasBehind
+        alertname: WeirPartitionsUnderReplicated
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirreplicasbehind
+              runbook: docs/runbook.md#weirpartitionsunderreplicated
               summary: 'Partitions with a replica out of sync for half an hour: 3'
   - name: WeirReplicaAhead
     interval: 1m
@@ -229,58 +229,58 @@ tests:
             exp_annotations:
               runbook: docs/runbook.md#weirdiskfullwithinaday
               summary: 'A disk of node-1 is full within a day if it goes on like that'
-  - name: WeirDiskHangs
+  - name: WeirNodeStalled
     interval: 1m
     input_series:
       - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="NODE_STALLED",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirDiskHangs, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirNodeStalled, exp_alerts: []}
       - eval_time: 3m
-        alertname: WeirDiskHangs
+        alertname: WeirNodeStalled
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirdiskhangs
+              runbook: docs/runbook.md#weirnodestalled
               summary: 'Node 2 has been waiting for a disk or a thread for seconds'
-  - name: WeirRecordsDamaged
+  - name: WeirRecordsCorrupt
     interval: 1m
     input_series:
       - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REPLICAS_CORRUPT",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirRecordsDamaged, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirRecordsCorrupt, exp_alerts: []}
       - eval_time: 13m
-        alertname: WeirRecordsDamaged
+        alertname: WeirRecordsCorrupt
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirrecordsdamaged
+              runbook: docs/runbook.md#weirrecordscorrupt
               summary: 'Node 2 has corrupt records that could not be repaired yet'
-  - name: WeirGroupBehind
+  - name: WeirGroupLagging
     interval: 1m
     input_series:
       - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_LAGGING",severity="degraded",node=""}', values: '_ 1x80'}
       - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_WITHOUT_MEMBERS",severity="degraded",node=""}', values: '_ 1x80'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirGroupBehind, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirGroupLagging, exp_alerts: []}
       - eval_time: 13m
-        alertname: WeirGroupBehind
+        alertname: WeirGroupLagging
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirgroupbehind
+              runbook: docs/runbook.md#weirgrouplagging
               summary: 'Consumer groups that lag or have no members: 2'
-  - name: WeirClockWrong
+  - name: WeirClockUnreliable
     interval: 1m
     input_series:
       - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="CLOCK_UNRELIABLE",severity="degraded",node="2"}', values: '_ 1x80'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirClockWrong, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirClockUnreliable, exp_alerts: []}
       - eval_time: 8m
-        alertname: WeirClockWrong
+        alertname: WeirClockUnreliable
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirclockwrong
+              runbook: docs/runbook.md#weirclockunreliable
               summary: 'The clock of node 2 cannot be right'
   - name: WeirGcOverloaded
     interval: 1m
@@ -295,18 +295,18 @@ tests:
             exp_annotations:
               runbook: docs/runbook.md#weirgcoverloaded
               summary: 'Node 2 spends too much time in garbage collection pauses'
-  - name: WeirConnectionsRefused
+  - name: WeirConnectionsRejected
     interval: 1m
     input_series:
-      - {series: 'weir_connection_refusals_total{job="weir",instance="node-1"}', values: '0+1x80'}
+      - {series: 'weir_connection_rejections_total{job="weir",instance="node-1"}', values: '0+1x80'}
     alert_rule_test:
-      - {eval_time: 0m, alertname: WeirConnectionsRefused, exp_alerts: []}
+      - {eval_time: 0m, alertname: WeirConnectionsRejected, exp_alerts: []}
       - eval_time: 3m
-        alertname: WeirConnectionsRefused
+        alertname: WeirConnectionsRejected
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, instance: node-1}
             exp_annotations:
-              runbook: docs/runbook.md#weirconnectionsrefused
+              runbook: docs/runbook.md#weirconnectionsrejected
               summary: 'node-1 has as many connections as it may, and refuses new ones'
   - name: WeirClusterDegraded
     interval: 1m
@@ -327,14 +327,14 @@ tests:
     input_series:
       - {series: 'up{job="weir",instance="a"}', values: '1x30'}
       - {series: 'up{job="weir",instance="b"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '0x30'}
+      - {series: 'weir_controller_active{job="weir",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active{job="weir",instance="b"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir",instance="a"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
       - {series: 'up{job="weir-staging",instance="a"}', values: '1x30'}
       - {series: 'up{job="weir-staging",instance="b"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="a"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="b"}', values: '0x30'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="b"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="a"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
     promql_expr_test:
@@ -346,8 +346,8 @@ tests:
     input_series:
       - {series: 'up{job="weir",instance="a"}', values: '1 0x30'}
       - {series: 'up{job="weir",instance="b"}', values: '1 0x30'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '1 stale'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '0 stale'}
+      - {series: 'weir_controller_active{job="weir",instance="a"}', values: '1 stale'}
+      - {series: 'weir_controller_active{job="weir",instance="b"}', values: '0 stale'}
     promql_expr_test:
       - expr: group by (job, alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -358,12 +358,12 @@ tests:
     input_series:
       - {series: 'up{job="weir",instance="a"}', values: '1 0x30'}
       - {series: 'up{job="weir",instance="b"}', values: '1 0x30'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '1 stale'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '0 stale'}
+      - {series: 'weir_controller_active{job="weir",instance="a"}', values: '1 stale'}
+      - {series: 'weir_controller_active{job="weir",instance="b"}', values: '0 stale'}
       - {series: 'up{job="weir-staging",instance="a"}', values: '1x30'}
       - {series: 'up{job="weir-staging",instance="b"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="a"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="b"}', values: '0x30'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="b"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="a"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
     promql_expr_test:
@@ -376,12 +376,12 @@ tests:
     input_series:
       - {series: 'up{job="weir",instance="a"}', values: '1x30'}
       - {series: 'up{job="weir",instance="b"}', values: '1 0x30'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="a"}', values: '0x30'}
-      - {series: 'weir_controller_active_controllers{job="weir",instance="b"}', values: '1 stale'}
+      - {series: 'weir_controller_active{job="weir",instance="a"}', values: '0x30'}
+      - {series: 'weir_controller_active{job="weir",instance="b"}', values: '1 stale'}
       - {series: 'up{job="weir-staging",instance="a"}', values: '1x30'}
       - {series: 'up{job="weir-staging",instance="b"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="a"}', values: '1x30'}
-      - {series: 'weir_controller_active_controllers{job="weir-staging",instance="b"}', values: '0x30'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="a"}', values: '1x30'}
+      - {series: 'weir_controller_active{job="weir-staging",instance="b"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="a"}', values: '0x30'}
       - {series: 'weir_cluster_health_status{job="weir-staging",instance="b"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
     promql_expr_test:

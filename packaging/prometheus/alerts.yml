@@ -29,39 +29,39 @@ groups:
           summary: 'Prometheus has no targets for {{ or $labels.job "any job whose name starts with weir" }}'
           runbook: docs/runbook.md#weirtargetsmissing
       - alert: WeirNoController
-        expr: max by (job) (weir_controller_active_controllers) < 1
+        expr: max by (job) (weir_controller_active) < 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} has no active controller'
           runbook: docs/runbook.md#weirnocontroller
       - alert: WeirHealthUnknown
-        expr: max by (job) (weir_controller_active_controllers) == 1 unless on (job) (weir_cluster_health_status >= 0)
+        expr: max by (job) (weir_controller_active) == 1 unless on (job) (weir_cluster_health_status >= 0)
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'The controller of {{ $labels.job }} cannot evaluate its health'
           runbook: docs/runbook.md#weirhealthunknown
-      - alert: WeirPartitionsWithoutLeader
-        expr: max by (job) (weir_cluster_leaderless_partitions) > 0
+      - alert: WeirPartitionsOffline
+        expr: max by (job) (weir_cluster_offline_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'Partitions without a leader: {{ $value }}. Nothing is written or read there'
-          runbook: docs/runbook.md#weirpartitionswithoutleader
-      - alert: WeirWritesRefused
-        expr: max by (job) (weir_cluster_below_minimum_partitions) > 0
+          runbook: docs/runbook.md#weirpartitionsoffline
+      - alert: WeirPartitionsUnderMinIsr
+        expr: max by (job) (weir_cluster_under_min_isr_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'Partitions that take no writes: {{ $value }}. Too few replicas are in sync'
-          runbook: docs/runbook.md#weirwritesrefused
-      - alert: WeirCommittedRecordsCut
-        expr: increase(weir_partition_committed_cuts_total[1h]) > 0
+          runbook: docs/runbook.md#weirpartitionsunderminisr
+      - alert: WeirCommittedRecordsTruncated
+        expr: increase(weir_partition_committed_truncations_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} gave up records that had been acknowledged'
-          runbook: docs/runbook.md#weircommittedrecordscut
+          runbook: docs/runbook.md#weircommittedrecordstruncated
       - alert: WeirDiskFailed
         expr: max by (job, node) (weir_cluster_findings{code="DISK_FAILED"}) > 0
         labels: {severity: critical}
@@ -82,13 +82,13 @@ groups:
         annotations:
           summary: 'The metadata quorum of {{ $labels.job }} cannot lose another voter'
           runbook: docs/runbook.md#weirquorumatrisk
-      - alert: WeirNodeAway
-        expr: max by (job) (weir_cluster_absent_nodes) > 0
+      - alert: WeirNodeFenced
+        expr: max by (job) (weir_cluster_fenced_nodes) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Nodes that are not heard: {{ $value }}'
-          runbook: docs/runbook.md#weirnodeaway
+          runbook: docs/runbook.md#weirnodefenced
       - alert: WeirScrapeFailed
         expr: up{job=~"weir.*"} == 0 and on (job) (up == 1)
         for: 5m
@@ -96,13 +96,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped'
           runbook: docs/runbook.md#weirscrapefailed
-      - alert: WeirReplicasBehind
-        expr: max by (job) (weir_cluster_out_of_sync_partitions) > 0
+      - alert: WeirPartitionsUnderReplicated
+        expr: max by (job) (weir_cluster_under_replicated_partitions) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: 'Partitions with a replica out of sync for half an hour: {{ $value }}'
-          runbook: docs/runbook.md#weirreplicasbehind
+          runbook: docs/runbook.md#weirpartitionsunderreplicated
       - alert: WeirReplicaAhead
         expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_AHEAD"}) > 0
         for: 10m
@@ -124,46 +124,46 @@ groups:
         annotations:
           summary: 'A disk of {{ $labels.instance }} is full within a day if it goes on like that'
           runbook: docs/runbook.md#weirdiskfullwithinaday
-      - alert: WeirDiskHangs
+      - alert: WeirNodeStalled
         expr: max by (job, node) (weir_cluster_findings{code="NODE_STALLED"}) > 0
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} has been waiting for a disk or a thread for seconds'
-          runbook: docs/runbook.md#weirdiskhangs
-      - alert: WeirRecordsDamaged
+          runbook: docs/runbook.md#weirnodestalled
+      - alert: WeirRecordsCorrupt
         expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_CORRUPT"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} has corrupt records that could not be repaired yet'
-          runbook: docs/runbook.md#weirrecordsdamaged
-      - alert: WeirGroupBehind
+          runbook: docs/runbook.md#weirrecordscorrupt
+      - alert: WeirGroupLagging
         expr: sum by (job) (weir_cluster_findings{code=~"GROUP_LAGGING|GROUP_WITHOUT_MEMBERS"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Consumer groups that lag or have no members: {{ $value }}'
-          runbook: docs/runbook.md#weirgroupbehind
-      - alert: WeirClockWrong
+          runbook: docs/runbook.md#weirgrouplagging
+      - alert: WeirClockUnreliable
         expr: max by (job, node) (weir_cluster_findings{code="CLOCK_UNRELIABLE"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The clock of node {{ $labels.node }} cannot be right'
-          runbook: docs/runbook.md#weirclockwrong
+          runbook: docs/runbook.md#weirclockunreliable
       - alert: WeirGcOverloaded
         expr: max by (job, node) (weir_cluster_findings{code="GC_OVERLOADED"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} spends too much time in garbage collection pauses'
           runbook: docs/runbook.md#weirgcoverloaded
-      - alert: WeirConnectionsRefused
-        expr: increase(weir_connection_refusals_total[5m]) > 0
+      - alert: WeirConnectionsRejected
+        expr: increase(weir_connection_rejections_total[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has as many connections as it may, and refuses new ones'
-          runbook: docs/runbook.md#weirconnectionsrefused
+          runbook: docs/runbook.md#weirconnectionsrejected
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",

@@ -95,7 +95,7 @@ function Console() {
   useLive(name => { if (name === "live" || name === "waits") paint(n => n + 1); });
   useKeys(open);
   const page = PAGES[at.page] || PAGES.overview, name = PAGES[at.page] ? at.page : "overview";
-  const findings = health.data?.findings || [], toDo = findings.filter(each => each.needsPerson).length;
+  const findings = health.data?.findings || [], toDo = findings.filter(each => each.actionRequired).length;
   const subject = name === "overview" ? health.error ? "No answer" : toDo ? `${toDo} ${toDo === 1 ? "needs" : "need"} you` : findings.length ? "Mends itself" : health.data?.status === "HEALTH_STATUS_HEALTHY" ? "All is well" : "Health unknown" : at.values.name || page.title;
   useEffect(() => { document.title = `${toDo && name !== "overview" ? `(${toDo}) ` : ""}${subject} · ${location.hostname} · Weir`; }, [subject, toDo]);
   useEffect(() => { $("#main").focus({ preventScroll: true }); scrollTo(0, 0); }, [at.page, at.values.name]);

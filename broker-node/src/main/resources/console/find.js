@@ -24,9 +24,9 @@ function closestFirst(text) {
 export function Find({ pages, onClose }) {
   const box = useRef(), [text, setText] = useState("");
   useEffect(() => { box.current.showModal(); }, []);
-  const part = text.trim(), asked = { namePart: part, max: CANDIDATES };
-  const topics = useCall("SurveyService/SearchTopics", asked, 0).data?.topics || [];
-  const groups = useCall("SurveyService/SearchGroups", asked, 0).data?.groups || [];
+  const part = text.trim(), asked = { nameContains: part, max: CANDIDATES };
+  const topics = useCall("ClusterStatusService/SearchTopics", asked, 0).data?.topics || [];
+  const groups = useCall("ClusterStatusService/SearchGroups", asked, 0).data?.groups || [];
   const is = name => name.toLowerCase().includes(part.toLowerCase());
   const hits = [
     ...Object.entries(pages).filter(([, page]) => page.icon && part && is(page.title)).map(([name, page]) => [page.title, "page", link(name)]),

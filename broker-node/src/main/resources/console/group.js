@@ -7,7 +7,7 @@ import { Reset } from "./reset.js";
 import { ago, count, duration, several, shell } from "./words.js";
 
 // The total lag of some partitions; undefined if none of them has a known lag.
-const totalLag = partitions => partitions.length && partitions.every(each => each.unread === undefined) ? undefined : partitions.reduce((n, each) => n + Number(each.unread || 0), 0);
+const totalLag = partitions => partitions.length && partitions.every(each => each.lag === undefined) ? undefined : partitions.reduce((n, each) => n + Number(each.lag || 0), 0);
 const lagText = lag => lag === undefined ? "unknown" : count(lag);
 
 const RECENT_SAMPLES = 10;
@@ -19,15 +19,15 @@ export function paceCeiling(series) {
 }
 
 function Curves({ samples, unread, isLate }) {
-  const [at, setAt] = useState(), times = samples.map(each => Number(each.atMs) / 1000), of = field => samples.map(each => Number(each[field] || 0)), now = samples[at ?? samples.length - 1] || {}, shown = at === undefined ? unread : now.unread, pace = n => samples.length > 1 ? `${count(n)}/s` : "–";
-  const rates = [of("arrivedPerSecond").slice(1), of("handledPerSecond").slice(1)];
+  const [at, setAt] = useState(), times = samples.map(each => Number(each.atMs) / 1000), of = field => samples.map(each => Number(each[field] || 0)), now = samples[at ?? samples.length - 1] || {}, shown = at === undefined ? unread : now.lag, pace = n => samples.length > 1 ? `${count(n)}/s` : "–";
+  const rates = [of("producedPerSecond").slice(1), of("consumedPerSecond").slice(1)];
   const ceiling = paceCeiling(rates);
   const peak = Math.max(0, ...rates.flat());
   return html`<div class="cols half">
     <section class="panel"><header><h2>Unread</h2> <span>${at === undefined && unread === undefined ? "unknown" : html`<b>${count(shown)}</b> records`}</span></header>
-      <${Chart} times=${times} onPoint=${setAt} label="Unread records: ${count(shown)}" series=${[{ label: "Unread", colour: isLate ? "degraded" : "accent", values: of("unread") }]}/></section>
-    <section class="panel"><header><h2>Pace</h2> <span><i class="key"></i>Arrive <b>${pace(now.arrivedPerSecond)}</b> <i class="key a"></i>Handled <b>${pace(now.handledPerSecond)}</b></span></header>
-      <${Chart} times=${times.slice(1)} onPoint=${i => setAt(i === undefined ? i : i + 1)} label="${count(now.arrivedPerSecond)} records arrive each second, ${count(now.handledPerSecond)} are handled"
+      <${Chart} times=${times} onPoint=${setAt} label="Unread records: ${count(shown)}" series=${[{ label: "Unread", colour: isLate ? "degraded" : "accent", values: of("lag") }]}/></section>
+    <section class="panel"><header><h2>Pace</h2> <span><i class="key"></i>Arrive <b>${pace(now.producedPerSecond)}</b> <i class="key a"></i>Handled <b>${pace(now.consumedPerSecond)}</b></span></header>
+      <${Chart} times=${times.slice(1)} onPoint=${i => setAt(i === undefined ? i : i + 1)} label="${count(now.producedPerSecond)} records arrive each second, ${count(now.consumedPerSecond)} are handled"
         ceiling=${ceiling} series=${[
           { label: "Arrive", colour: "edge", values: rates[0] },
           { label: "Handled", colour: "accent", values: rates[1] },
@@ -62,7 +62,7 @@ function Members({ described, partitions, atMs, lastCommitMs }) {
   return html`<section class="panel members" tabindex="0" aria-label="Members"><header><h2>Members</h2></header>
     <table><thead><tr><th>Member</th><th class="opt">Host</th><th class="reads">Reads</th><th class="n">Handles</th><th class="n opt">Unread</th><th class="n">Behind</th></tr></thead>
     <tbody>${(described.members || []).map(each => {
-      const mine = owned(each.memberId), behind = Math.max(0, ...mine.map(p => Number(p.behindMs || 0)));
+      const mine = owned(each.memberId), behind = Math.max(0, ...mine.map(p => Number(p.lagMs || 0)));
       const name = each.instanceId || each.clientId || "member";
       const reads = mine.map(p => isOne ? p.partition || 0 : `${p.topic}-${p.partition || 0}`);
       // Member ids often begin with the client id, so their ends tell them apart.
@@ -80,11 +80,11 @@ function Members({ described, partitions, atMs, lastCommitMs }) {
 }
 
 function Places({ topic, partitions }) {
-  const most = Math.max(1, ...partitions.map(each => Number(each.unread || 0))), isSilent = partitions.some(each => each.highWatermark === undefined), hasNoCommit = partitions.some(each => each.committedOffset === undefined);
+  const most = Math.max(1, ...partitions.map(each => Number(each.lag || 0))), isSilent = partitions.some(each => each.highWatermark === undefined), hasNoCommit = partitions.some(each => each.committedOffset === undefined);
   return html`<section class="panel"><header><h2><a href=${link("topic", { name: topic })}>${topic}</a></h2> <small>${totalLag(partitions) === undefined ? "lag unknown" : `${count(totalLag(partitions))} unread`}</small></header>
     <table><thead><tr><th class="n">Partition</th><th class="n">Committed</th><th class="fill">Unread</th><td></td></tr></thead>
     <tbody>${partitions.map(each => html`<tr key=${each.partition || 0}><th scope="row" class="n">${each.partition || 0}</th><td class="n">${each.committedOffset === undefined ? html`<span class="soft">no commit</span>` : each.committedOffset}</td>
-      <td class="fill"><${Bar} share=${Number(each.unread || 0) / most}/></td><td class="n">${each.unread === undefined ? html`<span data-s="unknown">not known</span>` : count(each.unread)}</td></tr>`)}</tbody></table>
+      <td class="fill"><${Bar} share=${Number(each.lag || 0) / most}/></td><td class="n">${each.lag === undefined ? html`<span data-s="unknown">not known</span>` : count(each.lag)}</td></tr>`)}</tbody></table>
     ${hasNoCommit ? html`<p class="edge">The lag of a partition is unknown until the group commits an offset for it.</p>` : ""}
     ${isSilent ? html`<p class="edge">Of some partitions nobody says how much there is.</p>` : ""}
   </section>`;
@@ -97,11 +97,11 @@ function Delete({ name, onClose }) {
 }
 
 export function Group({ values, health }) {
-  const { name } = values, [dialog, open] = useState(), { data, error } = useCall("SurveyService/DescribeGroupProgress", { group: name });
+  const { name } = values, [dialog, open] = useState(), { data, error } = useCall("ClusterStatusService/DescribeGroupProgress", { group: name });
   // The coordinator's own word is the newest; how old a record is, the look at the whole cluster says.
-  const { data: described, atMs, again } = useCall("GroupService/DescribeGroup", { group: name }), late = new Map((data?.partitions || []).map(each => [`${each.topic}-${each.partition || 0}`, each.behindMs])), explained = useCall("ExplainService/ExplainGroup", { group: name }, 15000).data;
-  const partitions = (described?.partitions || []).map(each => ({ ...each, unread: each.lag, behindMs: late.get(`${each.topic}-${each.partition || 0}`) })), members = described?.members?.length || 0, topics = [...new Set(partitions.map(each => each.topic))], close = () => { open(); again(); };
-  const found = (health.data?.findings || []).filter(each => each.group === name), why = (explained?.findings || []).filter(each => !QUIET.has(each.code) && (each.code !== "FINDING_CODE_GROUP_LAG" || Number(data?.group?.behindMs || 0) > LATE_MS));
+  const { data: described, atMs, again } = useCall("GroupService/DescribeGroup", { group: name }), late = new Map((data?.partitions || []).map(each => [`${each.topic}-${each.partition || 0}`, each.lagMs])), explained = useCall("ExplainService/ExplainGroup", { group: name }, 15000).data;
+  const partitions = (described?.partitions || []).map(each => ({ ...each, lagMs: late.get(`${each.topic}-${each.partition || 0}`) })), members = described?.members?.length || 0, topics = [...new Set(partitions.map(each => each.topic))], close = () => { open(); again(); };
+  const found = (health.data?.findings || []).filter(each => each.group === name), why = (explained?.findings || []).filter(each => !QUIET.has(each.code) && (each.code !== "FINDING_CODE_GROUP_LAG" || Number(data?.group?.lagMs || 0) > LATE_MS));
   const isGone = error?.reason === "UNKNOWN_GROUP";
   return html`
     <div class="head"><div><h1>${name}</h1><p>${described ? `${several(members, "member")} ${members === 1 ? "reads" : "read"} ${topics.slice(0, 4).join(", ") || "nothing"}${topics.length > 4 ? ` and ${topics.length - 4} more` : ""}, ${several(partitions.length, "partition")}` : " "}</p></div>

@@ -27,9 +27,9 @@ function Text({ of }) {
   return at < 0 ? of.text : html`${of.text.slice(0, at)}<b>${name}</b>${of.text.slice(at + name.length)}`;
 }
 
-function useChanges({ text, peopleOnly, untilMs }) {
-  const [state, setState] = useState({}), key = JSON.stringify([text, peopleOnly, untilMs]);
-  const ask = async (beforeOffset, signal) => call("SurveyService/ListChanges", { text, peopleOnly, untilMs, beforeOffset, max: PAGE }, signal);
+function useChanges({ text, userInitiatedOnly, untilMs }) {
+  const [state, setState] = useState({}), key = JSON.stringify([text, userInitiatedOnly, untilMs]);
+  const ask = async (beforeOffset, signal) => call("ClusterStatusService/ListChanges", { text, userInitiatedOnly, untilMs, beforeOffset, max: PAGE }, signal);
   const load = signal => ask(undefined, signal).then(data => setState({ all: data.changes || [], isEnded: (data.changes || []).length < PAGE }), error => error.name === "AbortError" || setState(now => ({ ...now, error })));
   useEffect(() => {
     const control = new AbortController(), timer = setTimeout(() => load(control.signal), state.all ? 250 : 0);
@@ -45,14 +45,14 @@ function Entry({ of, isOpen, onOpen }) {
   const by = of.author;
   return html`<li class=${by ? "" : "auto"}><${Time} ms=${of.timeMs} as=${second}/><div>
     <p><button class="link" aria-expanded=${String(isOpen)} onClick=${onOpen}><${Text} of=${of}/></button></p>
-    ${isOpen ? html`<dl>${by ? html`<dt>By</dt><dd>${by.principal}${by.host ? `, from ${by.host}` : ""}${by.door ? `, by ${by.door}` : ""}</dd>` : html`<dt>By</dt><dd>the cluster itself</dd>`}
+    ${isOpen ? html`<dl>${by ? html`<dt>By</dt><dd>${by.principal}${by.host ? `, from ${by.host}` : ""}${by.protocol ? `, by ${by.protocol}` : ""}</dd>` : html`<dt>By</dt><dd>the cluster itself</dd>`}
       ${of.detail ? html`<dt>${of.partitions.length ? "Which" : "It was"}</dt><dd>${of.detail}</dd>` : ""}<dt>The cluster before</dt><dd><code>weir cluster metadata --at ${String(BigInt(of.metadataOffset) - 1n)}</code></dd></dl>` : ""}
   </div><small class="opt">${count(of.metadataOffset)}</small></li>`;
 }
 
 export function History({ values }) {
   const { q = "", who = "", until = "", open } = values, end = until && toMs(until), untilMs = end === undefined || end === "" ? undefined : String(end + (/^\d{4}-\d\d?-\d\d?$/.test(until.trim()) ? 86399999 : 0));
-  const { all, isEnded, error, earlier } = useChanges({ text: q.trim(), peopleOnly: who === "people", untilMs });
+  const { all, isEnded, error, earlier } = useChanges({ text: q.trim(), userInitiatedOnly: who === "people", untilMs });
   let shown;
   return html`
     <div class="head"><div><h1>History</h1><p>Every decision about topics, leaders, nodes and settings: whose it was, and what was before</p></div></div>

@@ -34,7 +34,7 @@ function Traffic({ nodes }) {
 
 export const NodeState = ({ of }) => of.serving
   ? html`<${State} is=${of.version ? "well" : "unknown"}>${of.version ? "serving" : "no answer"}</>`
-  : html`<${State} is="broken">fenced${Number(of.awaySinceMs) > 0 ? html`, <${Time} ms=${of.awaySinceMs}/>` : ""}</>`;
+  : html`<${State} is="broken">fenced${Number(of.fencedSinceMs) > 0 ? html`, <${Time} ms=${of.fencedSinceMs}/>` : ""}</>`;
 export const disk = node => (node.directories || []).reduce((sum, each) => [sum[0] + Number(each.totalBytes || 0), sum[1] + Number(each.freeBytes || 0)], [0, 0]);
 export const Used = ({ total, free }) => total ? `${size(total - free)} of ${size(total)}` : "not known";
 
@@ -50,7 +50,7 @@ function ClusterFindings({ all = [] }) {
 }
 
 export function Overview({ health }) {
-  const nodes = useCall("SurveyService/DescribeNodes", {}, 15000), changes = useCall("SurveyService/ListChanges", { max: 50 }, 30000);
+  const nodes = useCall("ClusterStatusService/DescribeNodes", {}, 15000), changes = useCall("ClusterStatusService/ListChanges", { max: 50 }, 30000);
   const { data, error, atMs } = health, all = nodes.data?.nodes;
   return html`
     <div class="head"><div><h1>${error ? "The cluster's health is unknown" : data ? data.title : " "}</h1><p>${!error && data?.detail || " "}</p></div></div>

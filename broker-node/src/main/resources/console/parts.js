@@ -41,7 +41,7 @@ export const Findings = ({ all = [], children }) => all.length === 0 ? "" : html
   <section class="panel" aria-label="What needs a look"><ol class="find">${all.map(each => html`
     <li key=${each.title} data-s=${severity[each.severity] || "unknown"}>
       <div><h2><${Sentence} of=${each}/></h2><p>${each.detail}</p></div>
-      <span class="push">${each.needsPerson ? html`<b>Needs you</b>` : "Mends itself"} ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
+      <span class="push">${each.actionRequired ? html`<b>Needs you</b>` : "Mends itself"} ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
     </li>`)}</ol>${children}</section>`;
 
 // An error where its page is; what was there before stays below it.

@@ -82,7 +82,7 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
   const [job, setJob] = useState();
   const control = useRef(new AbortController()).current;
   const target = typed.trim();
-  const topics = useCall("SurveyService/SearchTopics", { namePart: target, max: 20 }, 0).data?.topics || [];
+  const topics = useCall("ClusterStatusService/SearchTopics", { nameContains: target, max: 20 }, 0).data?.topics || [];
   const position = upTo.timeMs === undefined ? { latest: true } : { timestampMs: String(upTo.timeMs + 1) };
   const offsets = useOffsets(name, numbers, position);
   const rows = offsets.rows?.map(row =>

@@ -32,7 +32,7 @@ export function Reset({ name, topics, partitions, onClose }) {
   const run = () => call("GroupService/CommitOffsets", { group: name, offsets: rows.map(row => ({ topic: { name: topic }, partition: row.partition, offset: String(row.after) })) });
   const action = again ? `Read ${count(String(again))} again` : left ? `Leave ${count(String(left))} out` : "Set them";
   return html`<${Dialog} title=${`Reset ${name}${topic ? ` in ${topic}` : ""}`} action=${action} isGrave isReady=${!!rows?.length && !owners} run=${run} onClose=${onClose}
-    command=${`weir group reset ${shell(name)} --topic ${shell((topic || "TOPIC") + (selected === "" ? "" : ":" + selected))} ${target}`}>
+    command=${`weir group reset-offsets ${shell(name)} --topic ${shell((topic || "TOPIC") + (selected === "" ? "" : ":" + selected))} ${target}`}>
     <div class="row">
       <label class="row">To <select value=${to} onChange=${e => { setTo(e.target.value); if (e.target.value === "offset") setText("0"); }}>${TARGETS.map(([value, word]) => html`<option value=${value}>${word}</option>`)}</select></label>
       ${to === "time" || to === "offset" ? html`<input value=${text} size="16" aria-label=${to === "time" ? "Time, as on this page" : "Offset"} aria-invalid=${!wanted} onInput=${e => setText(e.target.value)}/>` : ""}

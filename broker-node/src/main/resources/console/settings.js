@@ -66,7 +66,7 @@ export function Grow({ name, now, onClose }) {
 }
 
 export function Delete({ name, sizeBytes, written, onClose }) {
-  const [typed, setTyped] = useState(""), { data } = useCall("SurveyService/SearchGroups", { namePart: name, max: 200 });
+  const [typed, setTyped] = useState(""), { data } = useCall("ClusterStatusService/SearchGroups", { nameContains: name, max: 200 });
   const readers = (data?.groups || []).filter(each => each.members && (each.topics || []).includes(name)).map(each => each.group);
   const isUsed = written > 0 || readers.length > 0, use = [written > 0 && "It was written to in the last minute.", readers.length > 0 && `${readers.length} ${readers.length === 1 ? "group reads" : "groups read"}: ${readers.slice(0, 5).join(", ")}${readers.length > 5 ? " and more" : ""}.`].filter(Boolean).join(" ");
   const run = async () => { await call("AdminService/DeleteTopic", { topic: { name } }); location.hash = link("topics"); };

@@ -34,7 +34,7 @@ function Partitions({ name, partitions, usage, onGrow }) {
   const leaders = new Map((usage.replicas || []).map(each => [`${each.partition || 0}/${each.nodeId}`, each]));
   const of = each => leaders.get(`${each.partition || 0}/${each.leader}`) || {};
   const sizes = partitions.map(each => Number(of(each).sizeBytes || 0)), most = Math.max(...sizes, 1), usual = [...sizes].sort((a, b) => a - b)[sizes.length >> 1];
-  const large = sizes.indexOf(most), isMap = nodes.length <= NODES_SHOWN, silent = usage.silentNodes || [];
+  const large = sizes.indexOf(most), isMap = nodes.length <= NODES_SHOWN, silent = usage.unresponsiveNodes || [];
   return html`<section class="panel"><header><h2>Partitions</h2>
       <small class="row"><span><i data-r="leads" aria-hidden="true"></i> leads</span> <span><i data-r="sync" aria-hidden="true"></i> in sync</span> <span><i data-r="behind" aria-hidden="true"></i> behind</span></small></header>
     <table><thead><tr><th class="n">No.</th>${isMap ? nodes.map((node, i) => html`<th class="c">${i ? node : `Node ${node}`}</th>`) : html`<th>Leader</th><th>In sync</th>`}<th class="fill opt">Share</th><th class="n">Size</th><th class="n opt">Written</th><th class="n opt">Records</th></tr></thead>
@@ -48,10 +48,10 @@ function Partitions({ name, partitions, usage, onGrow }) {
 }
 
 function ReadBy({ name }) {
-  const { data } = useCall("SurveyService/SearchGroups", { namePart: name, max: 200 });
+  const { data } = useCall("ClusterStatusService/SearchGroups", { nameContains: name, max: 200 });
   const groups = (data?.groups || []).filter(each => (each.topics || []).includes(name));
   return html`<section class="panel"><header><h2>Read by</h2> <a href=${link("groups", { q: name })}>${several(groups.length, "group")}</a></header>
-    ${groups.length ? html`<table><tbody>${groups.slice(0, 8).map(each => html`<tr key=${each.group}><th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td class="n">${duration(each.behindMs)}${each.members ? "" : ", empty"}</td></tr>`)}</tbody></table>` : html`<p class="pad soft">No group has a place in it.</p>`}
+    ${groups.length ? html`<table><tbody>${groups.slice(0, 8).map(each => html`<tr key=${each.group}><th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td class="n">${duration(each.lagMs)}${each.members ? "" : ", empty"}</td></tr>`)}</tbody></table>` : html`<p class="pad soft">No group has a place in it.</p>`}
   </section>`;
 }
 

@@ -5,26 +5,26 @@ import { By, Choice, Dialog, link, Pages, Search, show, State, Trouble, useStead
 import { ago, count, rate, several, shell, size } from "./words.js";
 
 const MAX = 100;
-const KINDS = [["", "All"], ["TOPIC_KIND_NOT_WELL", "Not well"], ["TOPIC_KIND_NO_READER", "No reader"], ["TOPIC_KIND_IDLE", "Idle 30 days"]];
+const KINDS = [["", "All"], ["TOPIC_FILTER_UNHEALTHY", "Not well"], ["TOPIC_FILTER_NO_CONSUMERS", "No reader"], ["TOPIC_FILTER_IDLE", "Idle 30 days"]];
 
-export const Health = ({ of }) => of.leaderless
-  ? html`<${State} is="broken">${of.leaderless} of ${of.partitions} not led</>`
-  : of.notInSync ? html`<${State} is="degraded">${of.notInSync} of ${of.partitions} behind</>` : html`<span class="soft">all</span>`;
+export const Health = ({ of }) => of.offlinePartitions
+  ? html`<${State} is="broken">${of.offlinePartitions} of ${of.partitions} not led</>`
+  : of.underReplicatedPartitions ? html`<${State} is="degraded">${of.underReplicatedPartitions} of ${of.partitions} behind</>` : html`<span class="soft">all</span>`;
 
 export function Topics({ values }) {
   const [isMaking, setMaking] = useState(false);
   const { q = "", kind = "", by = "", up, skip = "0" } = values;
-  const request = { namePart: q.trim(), kind: kind || undefined, order: by || undefined, ascending: !!up, skip: Number(skip) || 0, max: MAX };
-  const { data, error, atMs, again } = useCall("SurveyService/SearchTopics", request);
+  const request = { nameContains: q.trim(), filter: kind || undefined, order: by || undefined, ascending: !!up, skip: Number(skip) || 0, max: MAX };
+  const { data, error, atMs, again } = useCall("ClusterStatusService/SearchTopics", request);
   const topics = useSteady(data && (data.topics || []), "name", JSON.stringify(request));
   const sort = (order, isUp) => show({ by: order, up: isUp ? 1 : "", skip: "" }), sorted = { is: by, isUp: !!up, onSort: sort };
   return html`
-    <div class="head"><div><h1>Topics</h1><p>${data ? `${several(data.topicsInAll, "topic")}, ${several(data.partitionsInAll, "partition")}, ${size(data.bytesInAll)} in one copy` : " "}</p></div>
+    <div class="head"><div><h1>Topics</h1><p>${data ? `${several(data.totalTopics, "topic")}, ${several(data.totalPartitions, "partition")}, ${size(data.totalBytes)} in one copy` : " "}</p></div>
       <button class="go" onClick=${() => setMaking(true)}>New topic</button></div>
     <${Trouble} of=${error} atMs=${atMs}/>
     <section class="panel">
       <search class="row"><${Search} value=${q} hint="Filter by name" label="Filter topics by name" onInput=${text => show({ q: text, skip: "" })}/>
-        <${Choice} is=${kind} onChoose=${next => show({ kind: next, skip: "" })} all=${KINDS.map(([value, name], i) => [value, name, data && count(data.ofKind?.[i])])}/></search>
+        <${Choice} is=${kind} onChoose=${next => show({ kind: next, skip: "" })} all=${KINDS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
       <table id="topics"><thead><tr>
         <${By} ...${sorted} order="TOPIC_ORDER_NAME" class="fill">Topic</><${By} ...${sorted} order="TOPIC_ORDER_PARTITIONS" class="n opt">Partitions</><th>In sync</th>
         <${By} ...${sorted} order="" class="n">Size</><${By} ...${sorted} order="TOPIC_ORDER_WRITTEN" class="n opt">Written</>

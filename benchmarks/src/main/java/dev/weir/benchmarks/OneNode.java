@@ -34,7 +34,7 @@ record OneNode(Path weir, Path directory, String bootstrap) implements AutoClose
                         "listen.address=" + node.bootstrap,
                         "quorum.listen.address=127.0.0.1:" + ports.get(1),
                         "internal.listen.address=127.0.0.1:" + ports.get(2),
-                        "log.level=error"));
+                        "logging.level=error"));
         var format = node.run("format", "--config", node.config().toString(), "--new-cluster");
         var voter = "voter ";
         var entry =

@@ -68,7 +68,8 @@ record NodeConsole(ConsoleDoor door, WeirClient client, ManagedChannel channel, 
         }
     }
 
-    /// Allows `console.hosts`, the node's own host names, and that of the listener at `address`.
+    /// Allows `console.allowed.hosts`, the node's own host names, and that of the listener at
+    /// `address`.
     static Visitors visitors(BrokerConfig config, HostPort address) {
         var names = new HashSet<>(config.get(BrokerConfigKey.CONSOLE_HOSTS));
         for (var each : List.of(address, config.listenAddress(), config.advertisedAddress())) {

@@ -39,7 +39,7 @@ final class NodeGauges {
         metrics.gauge(
                 NodeMetric.NODE_READY, () -> from.state.stage() == NodeState.Stage.READY ? 1 : 0);
         metrics.gauge(
-                NodeMetric.CLOCK_DOUBTED, () -> from.data.clock().doubt().isPresent() ? 1 : 0);
+                NodeMetric.CLOCK_UNRELIABLE, () -> from.data.clock().doubt().isPresent() ? 1 : 0);
         metrics.gauge(NodeMetric.GC_OVERLOADED, () -> from.gc.isOverloaded() ? 1 : 0);
         metrics.count(NodeMetric.LOGGING_DROPPED, Logging::droppedLines);
         metrics.gauge(NodeMetric.FLUSH_OLDEST, () -> from.data.oldestFlushMs() / 1_000.0);

@@ -35,8 +35,8 @@ import java.util.stream.Collectors;
                     + " longest gap between acknowledgements. After each run the victim comes back,"
                     + " and the next one begins when every in-sync set is full.",
             "The last line on standard output is JSON:",
-            "  {\"runs\":N,\"blindMs\":{\"median\":..,\"max\":..},\"lost\":0,\"duplicates\":0,"
-                    + "\"disorder\":0,..}",
+            "  {\"runs\":N,\"failoverMs\":{\"median\":..,\"max\":..},\"lost\":0,\"duplicates\":0,"
+                    + "\"outOfOrder\":0,..}",
             "Exit code 0 means: nothing lost, nothing twice, everything in order."
         },
         footer = {
@@ -212,13 +212,13 @@ final class BenchFailover implements Callable<Integer> {
                 Json.object()
                         .put("runs", results.size())
                         .put(
-                                "blindMs",
+                                "failoverMs",
                                 Json.object()
                                         .put("median", median(blind) / NS_PER_MS)
                                         .put("max", blind[blind.length - 1] / NS_PER_MS))
                         .put("lost", lost)
                         .put("duplicates", duplicates)
-                        .put("disorder", disorder)
+                        .put("outOfOrder", disorder)
                         .put("victim", victim.toString())
                         .put("partitions", partitions)
                         .put("durability", durability);
@@ -235,13 +235,13 @@ final class BenchFailover implements Callable<Integer> {
         return Json.object()
                 .put("node", result.node())
                 .put("leaderAfter", result.leaderAfter())
-                .put("blindMs", result.blindNs() / NS_PER_MS)
+                .put("failoverMs", result.blindNs() / NS_PER_MS)
                 .put("acknowledged", result.acknowledged())
                 .put("stored", result.stored())
                 .put("lost", result.lost())
                 .put("duplicates", result.duplicates())
-                .put("disorder", result.disorder())
-                .put("healMs", result.healNs() / NS_PER_MS);
+                .put("outOfOrder", result.disorder())
+                .put("recoveryMs", result.healNs() / NS_PER_MS);
     }
 
     /// The mean of the two middle ones when there is no one in the middle.

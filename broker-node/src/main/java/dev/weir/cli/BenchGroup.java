@@ -37,9 +37,9 @@ import java.util.function.BooleanSupplier;
                     + " deletes it.",
             "The last line on standard output is JSON:",
             "  {\"members\":N,\"partitions\":N,\"settledMs\":..,\"stopped\":N,\"killedMs\":..,"
-                    + "\"silentMs\":..}",
+                    + "\"pausedMs\":..}",
             "settledMs: from the order to grow until every partition is read; stopped: how many"
-                    + " partitions were taken from their readers for it; killedMs, silentMs: from"
+                    + " partitions were taken from their readers for it; killedMs, pausedMs: from"
                     + " the signal until the member's partitions are read again."
         },
         footer = {"", "Examples:", "  weir bench group --members 10 --partitions 900"})
@@ -106,7 +106,7 @@ final class BenchGroup extends ClientCommand {
                                     .put("settledMs", settledMs)
                                     .put("stopped", stoppedCount)
                                     .put("killedMs", killedMs)
-                                    .put("silentMs", silentMs));
+                                    .put("pausedMs", silentMs));
         } finally {
             // Each waits a while for its calls.
             try (var ends = Executors.newVirtualThreadPerTaskExecutor()) {

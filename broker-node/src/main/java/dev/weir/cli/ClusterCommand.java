@@ -119,14 +119,14 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                             .put("rack", node.rack())
                             .put("fenced", node.isFenced())
                             .put("incarnation", node.incarnation())
-                            .put("answers", node.answer().isPresent());
+                            .put("responsive", node.answer().isPresent());
             node.answer()
                     .ifPresent(
                             answer ->
                                     json.put("version", answer.version())
                                             .put("commit", answer.commit())
                                             .put("clockAheadMs", answer.clockAheadMs())
-                                            .put("clockDoubt", answer.clockDoubt()));
+                                            .put("clockWarning", answer.clockDoubt()));
             return json;
         }
     }

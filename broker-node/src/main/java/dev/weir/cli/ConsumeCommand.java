@@ -40,7 +40,7 @@ import java.util.concurrent.TimeUnit;
             "",
             "Examples:",
             "  weir consume orders --from-beginning --until-end > orders.txt",
-            "  weir consume orders --partition 0 --offset 42 --max 1",
+            "  weir consume orders --partition 0 --offset 42 --max-records 1",
             "  weir consume orders --offset -10 --until-end",
             "  weir consume orders --group billing",
             "  weir consume orders --timestamp -1h --format '%%p %%o %%t" + " %%k=%%v\\n" + "'",
@@ -63,7 +63,7 @@ final class ConsumeCommand extends ClientCommand {
 
     @ArgGroup private @Nullable Share share;
 
-    @Option(names = "--max", paramLabel = "N", description = "Ends after so many records.")
+    @Option(names = "--max-records", paramLabel = "N", description = "Ends after so many records.")
     private long max = Long.MAX_VALUE;
 
     @Option(
@@ -73,11 +73,11 @@ final class ConsumeCommand extends ClientCommand {
     private boolean untilEnd;
 
     @Option(
-            names = "--skip-damaged",
+            names = "--skip-corrupt",
             description =
                     "Goes past stored batches that are damaged: their records are not written, and"
                             + " a group never gets them. Else the command ends there.")
-    private boolean skipDamaged;
+    private boolean skipCorrupt;
 
     @Option(
             names = "--format",
@@ -135,7 +135,7 @@ final class ConsumeCommand extends ClientCommand {
         var position = position();
         var lineFormat = LineFormat.parse(format);
         if (max < 1) {
-            throw new CommandFailure("--max " + max + ": use 1 or more");
+            throw new CommandFailure("--max-records " + max + ": use 1 or more");
         }
         var group = group();
         if (group != null && group.isBlank()) {
@@ -150,7 +150,7 @@ final class ConsumeCommand extends ClientCommand {
             return;
         }
         var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
-        var config = ReaderConfig.DEFAULT.withSkipDamaged(skipDamaged);
+        var config = ReaderConfig.DEFAULT.withSkipCorrupt(skipCorrupt);
         var wanted = ends == null ? partitions : ends.keySet();
         // Whoever follows a topic follows the partitions that it gets, too.
         boolean isWhole = ends == null && (share == null || share.partition == null);
@@ -200,12 +200,12 @@ final class ConsumeCommand extends ClientCommand {
             return new CommandFailure(cause + ": look at the disk with 'weir log verify'", damaged);
         }
         long next = damaged.nextOffset().getAsLong();
-        var cure = cause + ": --skip-damaged goes on at " + next + " without its records";
+        var cure = cause + ": --skip-corrupt goes on at " + next + " without its records";
         return new CommandFailure(
                 group == null
                         ? cure
                         : cure
-                                + ", and so does 'weir group reset %s --topic %s:%d --to-offset %d'"
+                                + ", and so does 'weir group reset-offsets %s --topic %s:%d --to-offset %d'"
                                         .formatted(group, at.topic(), at.partition(), next),
                 damaged);
     }
@@ -274,7 +274,7 @@ final class ConsumeCommand extends ClientCommand {
         }
         if (offset < 0) {
             throw new CommandFailure(
-                    "--offset %d counts from the end, which a group remembers no place by: 'weir group reset %s --topic %s --to-latest', and then --shift-by %d"
+                    "--offset %d counts from the end, which a group remembers no place by: 'weir group reset-offsets %s --topic %s --to-latest', and then --shift-by %d"
                             .formatted(offset, group, topic, offset));
         }
         return Map.of();

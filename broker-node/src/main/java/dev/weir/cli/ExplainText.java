@@ -28,7 +28,7 @@ final class ExplainText {
         for (var finding : answer.getFindingsList()) {
             lines.add("");
             lines.add(
-                    (finding.getNeedsPerson() ? "needs you: " : "mends itself: ")
+                    (finding.getActionRequired() ? "needs you: " : "mends itself: ")
                             + finding.getTitle()
                             + (finding.getSinceMs() > 0
                                     ? ", since " + Instant.ofEpochMilli(finding.getSinceMs())
@@ -138,9 +138,9 @@ final class ExplainText {
     }
 
     private static String behind(ReplicaProgress replica) {
-        return replica.getBehindMs() == 0
+        return replica.getLagMs() == 0
                 ? "-"
-                : String.format(Locale.ROOT, "%.1f s", replica.getBehindMs() / 1_000.0);
+                : String.format(Locale.ROOT, "%.1f s", replica.getLagMs() / 1_000.0);
     }
 
     private static String batch(StoredBatch batch) {

@@ -74,6 +74,7 @@ final class FormatCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         var config = BrokerConfig.load(file);
+        config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
         boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
         var voter = NodeFormat.format(config, clusterId);

@@ -39,7 +39,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         return List.of(
                 new Subcommand("list", ListGroups::new),
                 new Subcommand("describe", Describe::new),
-                new Subcommand("reset", Reset::new),
+                new Subcommand("reset-offsets", Reset::new),
                 new Subcommand("config", GroupConfigCommand::new),
                 new Subcommand("delete", Delete::new));
     }
@@ -210,9 +210,9 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         }
     }
 
-    /// `weir group reset`.
+    /// `weir group reset-offsets`.
     @Command(
-            name = "reset",
+            name = "reset-offsets",
             description = {
                 "Has a group go on elsewhere. Its members must not own the partitions: stop them"
                         + " first.",
@@ -221,9 +221,10 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             footer = {
                 "",
                 "Examples:",
-                "  weir group reset billing --topic orders --to-earliest --dry-run",
-                "  weir group reset billing --topic orders:0,2 --to-timestamp 2026-01-31T12:00:00Z",
-                "  weir group reset billing --topic orders --topic refunds --shift-by -100"
+                "  weir group reset-offsets billing --topic orders --to-earliest --dry-run",
+                "  weir group reset-offsets billing --topic orders:0,2 --to-timestamp"
+                    + " 2026-01-31T12:00:00Z",
+                "  weir group reset-offsets billing --topic orders --topic refunds --shift-by -100"
             })
     static final class Reset extends ClientCommand {
         @Parameters(paramLabel = "GROUP", description = "May be one that has never read.")

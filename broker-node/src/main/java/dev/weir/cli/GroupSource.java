@@ -122,7 +122,7 @@ final class GroupSource implements RecordSource {
     /// Not for this program to decide: it would read again, or leave out, what nobody asked it to.
     private CommandFailure outOfRange(ClientException.Refused e) {
         return new CommandFailure(
-                "%s: the group got to what is no longer there: 'weir group reset %s --topic %s"
+                "%s: the group got to what is no longer there: 'weir group reset-offsets %s --topic %s"
                                 .formatted(e.getMessage(), group, partitions.getFirst().topic())
                         + " --to-earliest' has it go on with the first record there is",
                 e);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.api.v1.PastChange;
+import dev.weir.api.v1.HistoryEntry;
 import dev.weir.client.WeirClient;
 
 import picocli.CommandLine.Command;
@@ -58,7 +58,7 @@ final class HistoryCommand extends ClientCommand {
         }
     }
 
-    private static String line(PastChange change) {
+    private static String line(HistoryEntry change) {
         return "%s  %d  %s%s"
                 .formatted(
                         Instant.ofEpochMilli(change.getTimeMs()),

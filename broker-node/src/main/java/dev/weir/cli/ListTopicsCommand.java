@@ -80,8 +80,8 @@ final class ListTopicsCommand extends ClientCommand {
                 .put("directoryId", directoryId(topic.id()))
                 .put("partitions", topic.partitions())
                 .put("replicationFactor", topic.replicationFactor())
-                .put("isrShort", count(image, ListTopicsCommand::isShort))
-                .put("leaderless", count(image, partition -> !partition.hasLeader()));
+                .put("underReplicatedPartitions", count(image, ListTopicsCommand::isShort))
+                .put("offlinePartitions", count(image, partition -> !partition.hasLeader()));
     }
 
     private static boolean isShort(PartitionDescription partition) {

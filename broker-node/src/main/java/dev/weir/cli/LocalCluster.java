@@ -60,6 +60,10 @@ final class LocalCluster {
     /// @param err receives progress lines if the start is slow
     /// @throws CommandFailure if a port is taken or a node ends; the other nodes keep running
     void start(PrintWriter err) {
+        for (var config : settings.values()) {
+            config.warnings().forEach(line -> err.println("warning: " + line));
+        }
+        err.flush();
         settings.values().forEach(DevDirectory::checkPortsAreFree);
         configs.forEach((id, config) -> nodes.put(id, NodeProcess.start(config, jvmOptions)));
         try (var client = WeirClient.connect(bootstrap())) {

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
         description = {
             "Copies topics from a running cluster of Kafka: their settings, every record at the"
                     + " same offset, and where groups go on.",
-            "The copy follows what is written there until it is ended, with Ctrl-C or by --finish."
+            "The copy follows what is written there until it is ended, with Ctrl-C or by --cutover."
                 + " It may be ended or killed at any time: begun again, it goes on where it was."
                 + " Nobody else may write to the topics here meanwhile."
         },
@@ -37,7 +37,7 @@ import java.util.function.Predicate;
             "In three steps:",
             "  weir migrate --from kafka-1:9092 --dry-run     what would be copied",
             "  weir migrate --from kafka-1:9092               copies and follows",
-            "  weir migrate --from kafka-1:9092 --finish      once your producers are stopped: the"
+            "  weir migrate --from kafka-1:9092 --cutover      once your producers are stopped: the"
                     + " rest, the groups, and a comparison of everything",
             "",
             "Examples:",
@@ -78,13 +78,13 @@ final class MigrateCommand extends ClientCommand {
     private boolean isDryRun;
 
     @Option(
-            names = "--finish",
+            names = "--cutover",
             description =
                     "Ends when everything is copied and nobody has written there for two seconds;"
                             + " then sets the groups' offsets and compares both sides.")
     private boolean isFinish;
 
-    @Option(names = "--no-compare", description = "With --finish: does not read everything again.")
+    @Option(names = "--no-verify", description = "With --cutover: does not read everything again.")
     private boolean isNotCompared;
 
     private volatile boolean isAnswered;

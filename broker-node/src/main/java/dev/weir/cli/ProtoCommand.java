@@ -42,7 +42,7 @@ final class ProtoCommand implements Callable<Integer> {
                     "weir/v1/group.proto",
                     "weir/v1/metadata.proto",
                     "weir/v1/produce.proto",
-                    "weir/v1/survey.proto");
+                    "weir/v1/cluster_status.proto");
 
     @Parameters(
             paramLabel = "DIR",

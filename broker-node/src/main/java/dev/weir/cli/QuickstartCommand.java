@@ -232,7 +232,7 @@ final class QuickstartCommand implements Callable<Integer> {
                 "produced %d%nconsumed %d%nverified %d, byte for byte, in order%n",
                 count, count, count);
         out.printf("killed node %d, the leader (kill -9)%n", stage.leader());
-        out.printf("blind for %.0f ms%n", blindNs / 1e6);
+        out.printf("unavailable for %.0f ms%n", blindNs / 1e6);
         out.flush();
         say("go on with 'weir dev': it runs such a cluster, and names the page that shows it");
     }

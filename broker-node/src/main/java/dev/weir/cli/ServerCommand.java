@@ -95,6 +95,7 @@ final class ServerCommand implements Callable<Integer> {
         prepareManagement();
         var preloading = RuntimePreloader.start(config);
         var logger = LoggerFactory.getLogger(ServerCommand.class);
+        config.warnings().forEach(logger::warn);
         for (var listener : config.insecureListeners()) {
             logger.warn(
                     "{} is not on loopback, without TLS and without authentication: whoever reaches"

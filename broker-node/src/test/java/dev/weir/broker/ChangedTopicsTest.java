@@ -87,7 +87,7 @@ class ChangedTopicsTest {
                     () ->
                             node.node()
                                     .scrapeMetrics()
-                                    .contains("weir_stream_open_streams{api=\"produce\"} 0"));
+                                    .contains("weir_streams_open{api=\"produce\"} 0"));
             grow("silent", 4);
 
             assertThat(send(producer, "silent", keyOf(3, 4))).isEqualTo(3);

@@ -87,7 +87,7 @@ class DamagedLogTest {
             var before = whole.get(node - 1);
             await(() -> read(segment).equals(before));
         }
-        var mended = Pattern.compile("weir_scrub_mended_places_total [1-9]");
+        var mended = Pattern.compile("weir_scrub_repaired_ranges_total [1-9]");
         for (int node = 1; node <= 3; node++) {
             var meters = cluster.node(node);
             await(() -> mended.matcher(meters.scrapeMetrics()).find());

@@ -76,7 +76,7 @@ class LargeRecordTest {
                 "replica.lag.time.max.ms", String.valueOf(LAG_TIME_MS),
                 // Only the lag time may remove a follower from the ISR.
                 "broker.session.timeout.ms", "60000",
-                "message.max.bytes", String.valueOf(33 << 20));
+                "grpc.max.message.bytes", String.valueOf(33 << 20));
     }
 
     @AfterAll

@@ -32,7 +32,7 @@ class SeveralDirectoriesTest {
     @Test
     void aLostDirectoryTakesItsReplicasAlongAndIsFilledAnewOnceItIsGivenUp() throws Exception {
         var logDirs = directory.resolve("more-{id}").toString();
-        try (var cluster = ThreeNodes.start(directory, Map.of("log.dirs", logDirs));
+        try (var cluster = ThreeNodes.start(directory, Map.of("data.extra.dirs", logDirs));
                 var client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port())) {
             client.admin().createTopic(new NewTopic("orders", PARTITIONS, 3, Map.of()), false);
             await(() -> replicasInSync(client), 3 * PARTITIONS);

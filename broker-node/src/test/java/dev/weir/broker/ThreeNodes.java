@@ -73,7 +73,7 @@ public final class ThreeNodes implements AutoCloseable {
             settings.put("broker.rack", "rack-" + id);
             settings.put("data.dir", directory.resolve("node-" + id).toString());
             settings.put("listen.address", "127.0.0.1:" + TestNode.freePort());
-            settings.put("console", "false");
+            settings.put("console.enable", "false");
             settings.put("internal.listen.address", "127.0.0.1:" + TestNode.freePort());
             settings.put("quorum.listen.address", "127.0.0.1:" + quorum);
             for (var each : overrides.apply(id).entrySet()) {
@@ -155,7 +155,7 @@ public final class ThreeNodes implements AutoCloseable {
         settings.put("node.id", String.valueOf(id));
         settings.put("data.dir", directory.resolve("node-" + id).toString());
         settings.put("listen.address", "127.0.0.1:" + TestNode.freePort());
-        settings.put("console", "false");
+        settings.put("console.enable", "false");
         settings.put("internal.listen.address", "127.0.0.1:" + TestNode.freePort());
         settings.put(
                 "cluster.bootstrap",

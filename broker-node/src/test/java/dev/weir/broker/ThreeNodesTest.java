@@ -41,20 +41,20 @@ class ThreeNodesTest {
                                 .describeCluster(DescribeClusterRequest.getDefaultInstance());
                 assertThat(described.getBrokersList())
                         .hasSize(3)
-                        .noneMatch(BrokerDescription::hasAnswer);
+                        .noneMatch(BrokerDescription::hasInfo);
                 var asked =
                         MetadataServiceGrpc.newBlockingStub(cluster.channel(id))
                                 .describeCluster(
                                         DescribeClusterRequest.newBuilder()
-                                                .setAskNodes(true)
+                                                .setIncludeNodeInfo(true)
                                                 .build());
                 assertThat(asked.getBrokersList())
-                        .extracting(BrokerDescription::getAnswer)
+                        .extracting(BrokerDescription::getInfo)
                         .allSatisfy(
                                 answer -> {
                                     assertThat(answer.getVersion()).isNotEmpty();
                                     assertThat(answer.getClockAheadMs()).isBetween(-5_000L, 5_000L);
-                                    assertThat(answer.getClockDoubt()).isEmpty();
+                                    assertThat(answer.getClockWarning()).isEmpty();
                                 });
             }
             assertThat(cluster.halts()).isEmpty();

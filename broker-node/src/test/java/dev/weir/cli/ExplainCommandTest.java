@@ -98,9 +98,7 @@ class ExplainCommandTest {
                                                 .setLogEndOffset(100)
                                                 .setDurableEndOffset(100))
                                 .addReplicas(
-                                        ReplicaProgress.newBuilder()
-                                                .setNodeId(2)
-                                                .setBehindMs(12_300))
+                                        ReplicaProgress.newBuilder().setNodeId(2).setLagMs(12_300))
                                 .build());
 
         assertThat(lines)

@@ -105,7 +105,7 @@ class GroupCommandTest {
         var reset =
                 new String[] {
                     "group",
-                    "reset",
+                    "reset-offsets",
                     "dry",
                     "--topic",
                     "stamped",
@@ -157,7 +157,9 @@ class GroupCommandTest {
             consumer.commit();
 
             var reset =
-                    new String[] {"group", "reset", "busy", "--topic", "owned", "--to-earliest"};
+                    new String[] {
+                        "group", "reset-offsets", "busy", "--topic", "owned", "--to-earliest"
+                    };
             assertThat(run(reset)).isEqualTo(1);
             assertThat(run("group", "delete", "busy")).isEqualTo(1);
             assertThat(err.toString().lines())
@@ -208,18 +210,20 @@ class GroupCommandTest {
 
     @Test
     void aResetThatMakesNoSenseIsOneClearLine() {
-        assertThat(run("group", "reset", "g", "--topic", "t")).isEqualTo(2);
-        assertThat(run("group", "reset", "g", "--topic", "t", "--to-timestamp", "noon"))
+        assertThat(run("group", "reset-offsets", "g", "--topic", "t")).isEqualTo(2);
+        assertThat(run("group", "reset-offsets", "g", "--topic", "t", "--to-timestamp", "noon"))
                 .isEqualTo(1);
-        assertThat(run("group", "reset", "g", "--topic", "t:one", "--to-latest")).isEqualTo(1);
-        assertThat(run("group", "reset", "g", "--topic", "absent", "--to-latest")).isEqualTo(1);
+        assertThat(run("group", "reset-offsets", "g", "--topic", "t:one", "--to-latest"))
+                .isEqualTo(1);
+        assertThat(run("group", "reset-offsets", "g", "--topic", "absent", "--to-latest"))
+                .isEqualTo(1);
 
         assertThat(err.toString().lines()).hasSize(4).allMatch(line -> line.startsWith("error: "));
         assertThat(err.toString()).contains("2026-01-31T12:00Z", "TOPIC:P[,P..]", "absent");
     }
 
     private void reset(String group, String topic, String... to) {
-        assertThat(run(with(new String[] {"group", "reset", group, "--topic", topic}, to)))
+        assertThat(run(with(new String[] {"group", "reset-offsets", group, "--topic", topic}, to)))
                 .as(err.toString())
                 .isZero();
     }

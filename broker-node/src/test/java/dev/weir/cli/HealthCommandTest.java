@@ -116,8 +116,8 @@ class HealthCommandTest {
             awaitMetrics(
                     cluster,
                     List.of(1),
-                    "weir_cluster_leaderless_partitions NaN",
-                    "weir_cluster_absent_nodes NaN");
+                    "weir_cluster_offline_partitions NaN",
+                    "weir_cluster_fenced_nodes NaN");
         }
     }
 

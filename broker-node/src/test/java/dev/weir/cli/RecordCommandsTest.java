@@ -89,7 +89,7 @@ class RecordCommandsTest {
         assertThat(produce("larger", "x".repeat(4_000_000))).isZero();
         assertThat(produce("larger", "x".repeat(5_000_000))).isEqualTo(1);
 
-        assertThat(err.toString()).contains("increase message.max.bytes in the configuration");
+        assertThat(err.toString()).contains("increase grpc.max.message.bytes in the configuration");
         assertThat(endOf("larger", 0)).isEqualTo(1);
     }
 

@@ -41,7 +41,7 @@ import java.util.Map;
 /// Checks that a secret in a node's configuration is not disclosed by any API, error or file mode.
 class SecretsTest {
 
-    private static final String KEY = "schema.registry";
+    private static final String KEY = "schema.registry.url";
     private static final String PASSWORD = "hunter2";
     private static final String ADDRESS = "https://user:" + PASSWORD + "@127.0.0.1:1/";
 
@@ -57,7 +57,7 @@ class SecretsTest {
         node =
                 TestNode.start(
                         directory,
-                        Map.of(KEY, ADDRESS, "console", "true", "console.address", console));
+                        Map.of(KEY, ADDRESS, "console.enable", "true", "console.address", console));
         bootstrap = "127.0.0.1:" + node.node().port();
     }
 
@@ -154,12 +154,12 @@ class SecretsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "schema.registry=ftp://user:hunter2@host/",
-                "schema.registry=https://user:hunter2^@host/",
-                "schema.registry='https://user:hunter2@host/'",
+                "schema.registry.url=ftp://user:hunter2@host/",
+                "schema.registry.url=https://user:hunter2^@host/",
+                "schema.registry.url='https://user:hunter2@host/'",
                 "schema.registy=https://user:hunter2@host/",
-                "schema.registry: https://user:hunter2==@host/",
-                "schema.registry https://user:hunter2==@host/",
+                "schema.registry.url: https://user:hunter2==@host/",
+                "schema.registry.url https://user:hunter2==@host/",
                 "https://user:hunter2==@host/"
             })
     void configurationErrorsDoNotQuoteTheSecret(String line, @TempDir Path other)

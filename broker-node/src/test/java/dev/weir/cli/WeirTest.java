@@ -150,7 +150,7 @@ class WeirTest {
         var script = Files.writeString(directory.resolve("weir"), out.toString());
 
         assertThat(completed(script, "weir", "gr")).containsExactly("group");
-        assertThat(completed(script, "weir", "group", "reset", "--to-e"))
+        assertThat(completed(script, "weir", "group", "reset-offsets", "--to-e"))
                 .containsExactly("--to-earliest");
         assertThat(completed(script, "weir", "group", "list", "--output", ""))
                 .containsExactly("text", "json");

@@ -7,6 +7,7 @@ import dev.weir.api.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicRequest;
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
@@ -37,6 +38,7 @@ import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc.GroupServiceBlockingStub;
+import dev.weir.api.v1.HistoryEntry;
 import dev.weir.api.v1.ListChangesRequest;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
@@ -44,12 +46,10 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc.MetadataServiceBlockingStub;
 import dev.weir.api.v1.OrphanedPartition;
 import dev.weir.api.v1.PartitionRef;
-import dev.weir.api.v1.PastChange;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
 import dev.weir.api.v1.SalvagePartitionRequest;
-import dev.weir.api.v1.SurveyServiceGrpc;
 
 import org.jspecify.annotations.Nullable;
 
@@ -254,7 +254,7 @@ public final class Admin {
     /// @param asksNodes whether each is asked what it runs and what its clock shows; takes 2 s
     ///   where one is silent
     public ClusterDescription describeCluster(boolean asksNodes) {
-        var request = DescribeClusterRequest.newBuilder().setAskNodes(asksNodes).build();
+        var request = DescribeClusterRequest.newBuilder().setIncludeNodeInfo(asksNodes).build();
         return Descriptions.cluster(ask(stub -> stub.describeCluster(request)));
     }
 
@@ -382,12 +382,12 @@ public final class Admin {
     ///
     /// @param text that a change's words have in them; empty: all
     /// @param max at least 1
-    public List<PastChange> listChanges(String text, int max) {
+    public List<HistoryEntry> listChanges(String text, int max) {
         var request = ListChangesRequest.newBuilder().setText(text).setMax(max).build();
         return calls.ask(
                         channel ->
                                 calls.withAttemptDeadline(
-                                                SurveyServiceGrpc.newBlockingStub(channel))
+                                                ClusterStatusServiceGrpc.newBlockingStub(channel))
                                         .listChanges(request))
                 .getChangesList();
     }

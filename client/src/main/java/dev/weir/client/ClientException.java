@@ -201,7 +201,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
     /// A stored batch cannot be read: its bytes are damaged, or unfold to more than the reader
     /// takes. Reading stands before it, and tries it again with every poll, unless the program
-    /// chose to go past it: [ReaderConfig#withSkipDamaged].
+    /// chose to go past it: [ReaderConfig#withSkipCorrupt].
     public static final class CorruptBatch extends ClientException {
 
         private final TopicPartition partition;
@@ -235,8 +235,8 @@ public abstract sealed class ClientException extends RuntimeException {
                     : text
                             + "; to go on at "
                             + nextOffset.getAsLong()
-                            + " without its records, set skipDamaged, or seek; for a group: weir"
-                            + " group reset GROUP --topic "
+                            + " without its records, set skipCorrupt, or seek; for a group: weir"
+                            + " group reset-offsets GROUP --topic "
                             + partition.topic()
                             + ":"
                             + partition.partition()

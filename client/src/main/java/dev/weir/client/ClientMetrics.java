@@ -74,7 +74,7 @@ public final class ClientMetrics {
                     each -> each.counts().lostPartitions.sum());
             meters.counter(
                     "weir_consumer_skipped_batches",
-                    "Damaged batches that were left out, as `skipDamaged` says. Should stay 0.",
+                    "Damaged batches that were left out, as `skipCorrupt` says. Should stay 0.",
                     Consumer::skippedBatches);
             meters.gauge(
                     "weir_consumer_assigned_partitions",

@@ -240,7 +240,7 @@ public final class Consumer implements AutoCloseable {
         return unplaced.contains(partition) ? OptionalLong.empty() : reader.lag(partition);
     }
 
-    /// Damaged batches that were left out because [ConsumerConfig.Builder#skipDamaged] says so. Any
+    /// Damaged batches that were left out because [ConsumerConfig.Builder#skipCorrupt] says so. Any
     /// thread.
     public long skippedBatches() {
         return reader.skippedBatches();

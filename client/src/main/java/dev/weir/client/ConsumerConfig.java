@@ -97,7 +97,7 @@ public record ConsumerConfig(
 
         private String clientId = "";
         private ReaderConfig reader = ReaderConfig.DEFAULT;
-        private boolean skipDamaged;
+        private boolean skipCorrupt;
 
         private Builder(String group) {
             this.group = group;
@@ -180,8 +180,8 @@ public record ConsumerConfig(
 
         /// Goes past batches that are damaged, and counts them: the group never gets their records.
         /// By default reading stops there.
-        public Builder skipDamaged() {
-            skipDamaged = true;
+        public Builder skipCorrupt() {
+            skipCorrupt = true;
             return this;
         }
 
@@ -200,7 +200,7 @@ public record ConsumerConfig(
                     instanceId,
                     rebalanceTimeout,
                     clientId,
-                    skipDamaged ? reader.withSkipDamaged(true) : reader);
+                    skipCorrupt ? reader.withSkipCorrupt(true) : reader);
         }
     }
 }

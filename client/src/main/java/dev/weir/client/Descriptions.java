@@ -9,7 +9,7 @@ import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.GetServerInfoResponse;
-import dev.weir.api.v1.NodeAnswer;
+import dev.weir.api.v1.NodeInfo;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.TopicPartitions;
@@ -194,14 +194,14 @@ final class Descriptions {
                 hex(broker.getIncarnation()),
                 broker.getDirectoryIdsList().stream().map(Descriptions::hex).toList(),
                 broker.getRegistration(),
-                broker.hasAnswer() ? Optional.of(answer(broker.getAnswer())) : Optional.empty());
+                broker.hasInfo() ? Optional.of(answer(broker.getInfo())) : Optional.empty());
     }
 
-    private static ClusterDescription.Answer answer(NodeAnswer answer) {
+    private static ClusterDescription.Answer answer(NodeInfo answer) {
         return new ClusterDescription.Answer(
                 answer.getVersion(),
                 answer.getCommit(),
                 answer.getClockAheadMs(),
-                answer.getClockDoubt());
+                answer.getClockWarning());
     }
 }

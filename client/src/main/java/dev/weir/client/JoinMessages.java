@@ -4,7 +4,7 @@ package dev.weir.client;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.Assignment;
-import dev.weir.api.v1.CommitAnswer;
+import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.MemberCommit;
@@ -46,7 +46,7 @@ final class JoinMessages {
         }
         return JoinRequest.newBuilder()
                 .setJoin(
-                        dev.weir.api.v1.Membership.newBuilder()
+                        dev.weir.api.v1.MemberJoin.newBuilder()
                                 .setGroup(config.group())
                                 .setMemberId(memberId)
                                 .setSubscription(subscription)
@@ -89,7 +89,7 @@ final class JoinMessages {
                             each.getTopic(),
                             Descriptions.hex(each.getTopicId()),
                             each.getPartition());
-            if (each.getYoungerThanGroup()) {
+            if (each.getCreatedAfterSubscription()) {
                 younger.add(partition);
             }
             partitions.put(
@@ -105,7 +105,7 @@ final class JoinMessages {
     /// What a commit came to.
     ///
     /// @param asked partitions of the request
-    static CommitOutcome outcome(CommitAnswer answer, Set<GroupPartition> asked) {
+    static CommitOutcome outcome(CommitResult answer, Set<GroupPartition> asked) {
         if (!answer.hasError() || StatusMapping.isOk(answer.getError())) {
             return new CommitOutcome.Stored();
         }
@@ -116,7 +116,7 @@ final class JoinMessages {
         var names =
                 Set.of(
                         failure.metadata()
-                                .getOrDefault("refused_partitions", "")
+                                .getOrDefault("rejected_partitions", "")
                                 .split("[^a-zA-Z0-9._-]+"));
         var refused =
                 asked.stream()
@@ -153,7 +153,7 @@ final class JoinMessages {
                 io.grpc.Status.Code.FAILED_PRECONDITION,
                 FENCED,
                 "not assigned to this consumer, so it cannot commit: " + partitions,
-                Map.of("refused_partitions", partitions.toString()),
+                Map.of("rejected_partitions", partitions.toString()),
                 Optional.empty());
     }
 

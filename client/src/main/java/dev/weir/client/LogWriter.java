@@ -144,7 +144,7 @@ public final class LogWriter implements AutoCloseable {
             return new ClientException.Refused(
                     Status.Code.RESOURCE_EXHAUSTED,
                     "MESSAGE_TOO_LARGE",
-                    "a batch of %d bytes in a message is more than %s takes: its message.max.bytes is %d"
+                    "a batch of %d bytes in a message is more than %s takes: its grpc.max.message.bytes is %d"
                             .formatted(size, node, messageBytesMax),
                     Map.of("limit", String.valueOf(messageBytesMax)),
                     Optional.empty());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.api.v1.CommitAnswer;
+import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
@@ -347,7 +347,7 @@ final class Membership {
             }
         }
 
-        private void onAnswer(CommitAnswer answer) {
+        private void onAnswer(CommitResult answer) {
             if (answer.hasError()) {
                 var failure = StatusMapping.toException(answer.getError());
                 if (JoinMessages.isRemoved(failure)) {

@@ -30,7 +30,7 @@ public record ProducerConfig(
         Partitioner partitioner) {
 
     /// The upper bound of `batchBytes`. A single larger record is sent if the topic's
-    /// `max.message.bytes`, the nodes' `message.max.bytes` and `memoryBytes` allow it.
+    /// `max.message.bytes`, the nodes' `grpc.max.message.bytes` and `memoryBytes` allow it.
     public static final int MAX_BATCH_BYTES = 1024 * 1024 - 4 * 1024;
 
     /// All, idempotent, uncompressed, 5 ms, 256 KiB, 32 MiB, 60 s, 2 min, by key.

@@ -136,7 +136,7 @@ public final class Reader implements AutoCloseable {
         return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::whole);
     }
 
-    /// Damaged batches that were left out because [ReaderConfig#skipDamaged] says so. Any thread.
+    /// Damaged batches that were left out because [ReaderConfig#skipCorrupt] says so. Any thread.
     public long skippedBatches() {
         return decoder.skippedBatches();
     }
@@ -393,8 +393,8 @@ public final class Reader implements AutoCloseable {
             }
             return;
         }
-        if (response.hasNearerReplica()) {
-            subscriptions.follow(assignment, response.getNearerReplica());
+        if (response.hasPreferredReadReplica()) {
+            subscriptions.follow(assignment, response.getPreferredReadReplica());
             return;
         }
         assignment.succeeded();

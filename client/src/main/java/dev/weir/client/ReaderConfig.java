@@ -9,9 +9,9 @@ package dev.weir.client;
 /// @param rack where the reader runs, as in the nodes' `broker.rack`: partitions are read from an
 ///   in-sync replica there, if there is one, a moment later than from the leader; empty: from
 ///   leaders
-/// @param skipDamaged whether batches that cannot be read are left out and counted; else reading
+/// @param skipCorrupt whether batches that cannot be read are left out and counted; else reading
 ///   stops at them
-public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, boolean skipDamaged) {
+public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, boolean skipCorrupt) {
 
     /// 2 MiB and 1 MiB. More is worth it where a node is far away: it pushes no faster than
     /// `creditBytes` in the time of a question and its answer. Near by it only costs: what waits
@@ -33,22 +33,22 @@ public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, bool
 
     /// The same with another bound for what is on its way; not below `maxPushBytes`.
     public ReaderConfig withCreditBytes(long newCreditBytes) {
-        return new ReaderConfig(newCreditBytes, maxPushBytes, rack, skipDamaged);
+        return new ReaderConfig(newCreditBytes, maxPushBytes, rack, skipCorrupt);
     }
 
     /// The same with another bound for one partition; not above `creditBytes`.
     public ReaderConfig withMaxPushBytes(int newMaxPushBytes) {
-        return new ReaderConfig(creditBytes, newMaxPushBytes, rack, skipDamaged);
+        return new ReaderConfig(creditBytes, newMaxPushBytes, rack, skipCorrupt);
     }
 
     /// The same, for a reader that runs in that rack.
     public ReaderConfig withRack(String newRack) {
-        return new ReaderConfig(creditBytes, maxPushBytes, newRack, skipDamaged);
+        return new ReaderConfig(creditBytes, maxPushBytes, newRack, skipCorrupt);
     }
 
     /// The same, for a reader that goes past damaged batches, whose records are lost to it, or does
     /// not.
-    public ReaderConfig withSkipDamaged(boolean newSkipDamaged) {
-        return new ReaderConfig(creditBytes, maxPushBytes, rack, newSkipDamaged);
+    public ReaderConfig withSkipCorrupt(boolean newSkipCorrupt) {
+        return new ReaderConfig(creditBytes, maxPushBytes, rack, newSkipCorrupt);
     }
 }

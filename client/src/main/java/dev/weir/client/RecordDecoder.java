@@ -65,7 +65,7 @@ final class RecordDecoder {
 
     /// Whether the program does without a damaged batch. Counts it then.
     boolean skips(ClientException.CorruptBatch damage) {
-        if (!config.skipDamaged() || damage.nextOffset().isEmpty()) {
+        if (!config.skipCorrupt() || damage.nextOffset().isEmpty()) {
             return false;
         }
         skippedBatches.increment();

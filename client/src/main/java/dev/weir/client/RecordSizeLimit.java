@@ -68,7 +68,7 @@ record RecordSizeLimit(int bytes, String remedy) {
         var key =
                 creditBytes < limits.getMaxMessageBytes()
                         ? "produce.credit.bytes"
-                        : "message.max.bytes";
+                        : "grpc.max.message.bytes";
         return of(requestBytes - marginBytes, key + " in the configuration of the nodes");
     }
 

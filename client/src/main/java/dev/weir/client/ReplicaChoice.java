@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.api.v1.NearerReplica;
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.client.core.RetryBackoff;
 
@@ -24,7 +24,7 @@ final class ReplicaChoice {
     private final RetryBackoff backoff =
             new RetryBackoff(1_000, 300_000, ThreadLocalRandom.current().nextLong());
 
-    private @Nullable NearerReplica named;
+    private @Nullable PreferredReadReplica named;
 
     /// When the leader may be told the rack.
     private long askAtNs;
@@ -44,7 +44,7 @@ final class ReplicaChoice {
     }
 
     /// The leader has named a replica.
-    void follow(NearerReplica replica) {
+    void follow(PreferredReadReplica replica) {
         named = replica;
     }
 

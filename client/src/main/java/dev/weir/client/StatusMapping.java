@@ -105,7 +105,7 @@ final class StatusMapping {
                             || refused.code() == io.grpc.Status.Code.UNAVAILABLE
                             || refused.code() == io.grpc.Status.Code.DEADLINE_EXCEEDED
                             || refused.reason().equals("NOT_LEADER")
-                            || refused.reason().equals("FENCED_EPOCH")
+                            || refused.reason().equals("FENCED_LEADER_EPOCH")
                             || refused.reason().equals("OUTCOME_UNKNOWN");
             case ClientException.DeliveryTimeout ignored -> false;
             case ClientException.OutcomeUnknown ignored -> false;
@@ -146,7 +146,7 @@ final class StatusMapping {
                 partition,
                 number(metadata.get("offset")).orElse(0),
                 number(metadata.get("next_offset")),
-                metadata.getOrDefault("damage", String.valueOf(failure.getMessage())),
+                metadata.getOrDefault("corruption", String.valueOf(failure.getMessage())),
                 failure);
     }
 

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.api.v1.NearerReplica;
+import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.TopicPartitions;
 
 import io.grpc.Channel;
@@ -162,7 +162,7 @@ final class Subscriptions {
     }
 
     /// The leader has ended a subscription, because a replica is nearer.
-    void follow(ReadAssignment assignment, NearerReplica replica) {
+    void follow(ReadAssignment assignment, PreferredReadReplica replica) {
         assignment.replica.follow(replica);
         moveOn(assignment);
     }

@@ -65,7 +65,7 @@ class CommittedPositionTest {
 
     @Test
     void aGroupThatSkipsDamagedBatchesReadsTheRest() {
-        try (var consumer = client.consumer(config().skipDamaged().build())) {
+        try (var consumer = client.consumer(config().skipCorrupt().build())) {
             assertThat(read(consumer, 35)).isEqualTo(35);
             assertThat(consumer.skippedBatches()).isEqualTo(1);
         }

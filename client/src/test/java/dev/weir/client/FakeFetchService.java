@@ -8,7 +8,7 @@ import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
 import dev.weir.api.v1.ListOffsetsResponse;
-import dev.weir.api.v1.NearerReplica;
+import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.record.RecordBatch;
 
@@ -44,7 +44,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
     volatile long outstandingMax;
 
     /// Whom it names, instead of pushing, to readers that say their rack.
-    volatile @Nullable NearerReplica nearer;
+    volatile @Nullable PreferredReadReplica nearer;
 
     /// Whether it serves nobody who takes it for a follower.
     volatile boolean refusesFollowing;
@@ -170,7 +170,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
                         pushes.onNext(
                                 FetchResponse.newBuilder()
                                         .setSubscriptionId(entry.getKey())
-                                        .setNearerReplica(nearer)
+                                        .setPreferredReadReplica(nearer)
                                         .build());
                         break;
                     }

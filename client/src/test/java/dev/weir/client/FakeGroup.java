@@ -3,12 +3,12 @@ package dev.weir.client;
 
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
-import dev.weir.api.v1.CommitAnswer;
+import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.MemberCommit;
-import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.MemberJoin;
 
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
@@ -38,7 +38,7 @@ final class FakeGroup extends GroupServiceGrpc.GroupServiceImplBase {
         FENCED
     }
 
-    final List<Membership> joins = new CopyOnWriteArrayList<>();
+    final List<MemberJoin> joins = new CopyOnWriteArrayList<>();
 
     /// Acknowledged epochs, commits as `partition@offset`, and `leave`, in the order of arrival.
     final List<String> heard = new CopyOnWriteArrayList<>();
@@ -124,7 +124,7 @@ final class FakeGroup extends GroupServiceGrpc.GroupServiceImplBase {
             }
         }
 
-        private void onJoin(Membership join) {
+        private void onJoin(MemberJoin join) {
             joins.add(join);
             if (refusal != null) {
                 end(StatusProto.toStatusRuntimeException(refusal));
@@ -160,7 +160,7 @@ final class FakeGroup extends GroupServiceGrpc.GroupServiceImplBase {
         }
 
         private void onCommit(MemberCommit commit) {
-            var answer = CommitAnswer.newBuilder().setRequestId(commit.getRequestId());
+            var answer = CommitResult.newBuilder().setRequestId(commit.getRequestId());
             switch (reaction.apply(commit)) {
                 case STORE -> store(commit);
                 case STORE_THEN_CUT -> {

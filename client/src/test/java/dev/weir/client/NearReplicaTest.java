@@ -3,7 +3,7 @@ package dev.weir.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.api.v1.NearerReplica;
+import dev.weir.api.v1.PreferredReadReplica;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,7 +36,10 @@ class NearReplicaTest {
         replica.topics.put("t", leader.topics.get("t"));
         replica.leaderAddress = leader.address();
         leader.fetch.nearer =
-                NearerReplica.newBuilder().setNodeId(2).setAddress(replica.address()).build();
+                PreferredReadReplica.newBuilder()
+                        .setNodeId(2)
+                        .setAddress(replica.address())
+                        .build();
         client = WeirClient.connect(leader.address());
         producer = client.producer(ProducerConfig.DEFAULT);
     }

@@ -181,7 +181,7 @@ class ReaderTest {
                                     assertThat(e.offset()).isEqualTo(10);
                                     assertThat(e.nextOffset()).hasValue(11);
                                 })
-                        .hasMessageContainingAll("skipDamaged", "--to-offset 11");
+                        .hasMessageContainingAll("skipCorrupt", "--to-offset 11");
                 assertThat(reader.position(T)).hasValue(10);
             }
             reader.assign(T, StartPosition.at(11));
@@ -200,7 +200,7 @@ class ReaderTest {
                     return bytes;
                 };
         append(21, 31);
-        try (var reader = client.reader(ReaderConfig.DEFAULT.withSkipDamaged(true))) {
+        try (var reader = client.reader(ReaderConfig.DEFAULT.withSkipCorrupt(true))) {
             reader.assign(T, StartPosition.EARLIEST);
             assertThat(values(reader, 20)).startsWith("0").endsWith("30").hasSize(20);
             assertThat(reader.skippedBatches()).isEqualTo(2);

@@ -3,8 +3,8 @@ package dev.weir.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.api.v1.NearerReplica;
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.Subscribe;
 
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,8 @@ class ReplicaChoiceTest {
     }
 
     private void follow() {
-        choice.follow(NearerReplica.newBuilder().setNodeId(2).setAddress("near:9400").build());
+        choice.follow(
+                PreferredReadReplica.newBuilder().setNodeId(2).setAddress("near:9400").build());
     }
 
     @Test

@@ -27,7 +27,7 @@ record ConsoleFixture(
         int port = Cluster.freePort();
         int metricsPort = Cluster.freePort();
         var lines =
-                "console.address=127.0.0.1:%d\nconsole.hosts=ops.example\nmetrics.address=127.0.0.1:%d"
+                "console.address=127.0.0.1:%d\nconsole.allowed.hosts=ops.example\nmetrics.address=127.0.0.1:%d"
                         .formatted(port, metricsPort);
         var cluster = Cluster.start(directory, nodes, ConsolePage.firstNodeWith(lines));
         return new ConsoleFixture(

@@ -103,7 +103,7 @@ class ConsoleIT {
                     PORTS.put(node, Cluster.freePort());
                     return "console.address=127.0.0.1:"
                             + PORTS.get(node)
-                            + "\nschema.registry=http://127.0.0.1:"
+                            + "\nschema.registry.url=http://127.0.0.1:"
                             + REGISTRY.getAddress().getPort();
                 }
             };

@@ -27,7 +27,7 @@ record ConsolePage(Browser browser) {
 
             @Override
             public String lines(int node) {
-                return node == 1 ? lines : "console=false";
+                return node == 1 ? lines : "console.enable=false";
             }
         };
     }

@@ -105,7 +105,7 @@ class FieldCasesIT {
         node.runWithInput(lines("a", "b", "c"), "produce", "one").assertSucceeded();
 
         for (var expected : List.of("a\n", "b\n")) {
-            var taken = node.run("consume", "one", "--group", "one by one", "--max", "1");
+            var taken = node.run("consume", "one", "--group", "one by one", "--max-records", "1");
             assertThat(taken.assertSucceeded().outText()).isEqualTo(expected);
         }
     }

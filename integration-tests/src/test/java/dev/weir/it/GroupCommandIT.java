@@ -43,7 +43,7 @@ class GroupCommandIT {
         createTopic("twice", 3);
         var lines = produce("twice", 0, 3_000);
 
-        var some = consume("twice", "g", "--max", "1234");
+        var some = consume("twice", "g", "--max-records", "1234");
         var rest = consume("twice", "g", "--until-end");
         var more = produce("twice", 3_000, 3_010);
         var last = consume("twice", "g", "--from-beginning", "--until-end");

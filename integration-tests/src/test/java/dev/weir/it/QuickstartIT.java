@@ -26,7 +26,7 @@ class QuickstartIT {
                         line -> assertThat(line).isEqualTo("consumed 12345"),
                         line -> assertThat(line).startsWith("verified 12345"),
                         line -> assertThat(line).matches("killed node [123], the leader .*"),
-                        line -> assertThat(line).matches("blind for [1-9]\\d* ms"));
+                        line -> assertThat(line).matches("unavailable for [1-9]\\d* ms"));
     }
 
     @Test

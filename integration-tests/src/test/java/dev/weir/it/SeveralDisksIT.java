@@ -36,7 +36,7 @@ class SeveralDisksIT {
 
                 @Override
                 public String lines(int node) {
-                    return "log.dirs=more\n";
+                    return "data.extra.dirs=more\n";
                 }
             };
 

@@ -45,7 +45,7 @@ class ShutdownIT {
         try (var cluster = Cluster.start(directory, 1, new WithJvmLog())) {
             var node = cluster.node(1);
             node.terminate();
-            Files.writeString(node.config(), "log.level=debug\n", StandardOpenOption.APPEND);
+            Files.writeString(node.config(), "logging.level=debug\n", StandardOpenOption.APPEND);
             Files.delete(node.log());
             Shell.run("mkfifo", node.log().toString());
             // Holds the pipe open without reading it.

@@ -181,7 +181,7 @@ class StartIT {
                     cluster.id=%s
                     node.id=1
                     data.dir=data
-                    console=false
+                    console.enable=false
                     listen.address=127.0.0.1:%d
                     internal.listen.address=127.0.0.1:%d
                     cluster.bootstrap=%s

@@ -95,7 +95,15 @@ class TextRoundTripIT {
         node.runWithInput("0\n1\n2\n3\n4".getBytes(), "produce", "some").assertSucceeded();
 
         var consumed =
-                node.run("consume", "some", "--partition", "0", "--offset", "1", "--max", "3")
+                node.run(
+                                "consume",
+                                "some",
+                                "--partition",
+                                "0",
+                                "--offset",
+                                "1",
+                                "--max-records",
+                                "3")
                         .assertSucceeded();
         var last =
                 node.run("consume", "some", "--partition", "0", "--offset", "4", "--until-end")

@@ -128,8 +128,8 @@ class ToolsIT {
                         .lastLineAsJson();
 
         assertThat(json.get("runs").getAsInt()).isEqualTo(1);
-        assertThat(json.getAsJsonObject("blindMs").get("max").getAsDouble()).isPositive();
-        for (var count : new String[] {"lost", "duplicates", "disorder"}) {
+        assertThat(json.getAsJsonObject("failoverMs").get("max").getAsDouble()).isPositive();
+        for (var count : new String[] {"lost", "duplicates", "outOfOrder"}) {
             assertThat(json.get(count).getAsInt()).as(count).isZero();
         }
         assertThat(json.getAsJsonArray("perRun")).hasSize(1);

@@ -26,7 +26,7 @@ import java.util.concurrent.Callable;
         footer = {"", "Example:", "  benchmarks/compare/run failover --runs 10"})
 final class FailoverScenario implements Callable<Integer> {
 
-    private static final Figure BLIND = new Figure("blindMs", "blind ms", 0);
+    private static final Figure BLIND = new Figure("failoverMs", "blind ms", 0);
 
     @Mixin private CommonOptions common = new CommonOptions();
     @Mixin private ClusterOptions cluster = new ClusterOptions();

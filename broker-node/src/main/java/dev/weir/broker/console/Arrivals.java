@@ -38,7 +38,7 @@ final class Arrivals implements AutoCloseable {
     private static final int VALUE_BYTES_MAX = 2_000;
 
     private static final ReaderConfig READING =
-            new ReaderConfig(512 * 1024, 256 * 1024).withSkipDamaged(true);
+            new ReaderConfig(512 * 1024, 256 * 1024).withSkipCorrupt(true);
 
     private static final JsonFormat.Printer PRINTER =
             JsonFormat.printer().omittingInsignificantWhitespace();

@@ -54,7 +54,7 @@ final class SchemaRegistry {
             return Answer.error(
                     Status.Code.FAILED_PRECONDITION,
                     "",
-                    "the setting schema.registry of this node would tell what is in it");
+                    "the setting schema.registry.url of this node would tell what is in it");
         }
         synchronized (kept) {
             var known = kept.get(id);

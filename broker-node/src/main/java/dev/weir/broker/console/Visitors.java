@@ -88,7 +88,8 @@ public record Visitors(Set<String> names) {
                 : Optional.of(
                         "the node does not know the name "
                                 + host
-                                + ": use the node's address, or add the name to console.hosts");
+                                + ": use the node's address, or add the name to"
+                                + " console.allowed.hosts");
     }
 
     private boolean isKnown(String host) {

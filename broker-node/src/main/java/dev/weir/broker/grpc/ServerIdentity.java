@@ -36,7 +36,7 @@ public record ServerIdentity(
                 .setVersion(version)
                 .setCommit(commit)
                 .setTimeMs(System.currentTimeMillis())
-                .setClockDoubt(clockDoubt())
+                .setClockWarning(clockDoubt())
                 .addAllFeatures(FEATURES)
                 .setLimits(
                         ServerLimits.newBuilder()

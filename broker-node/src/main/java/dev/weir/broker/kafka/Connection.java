@@ -318,7 +318,7 @@ final class Connection extends ChannelDuplexHandler implements OpenStreams.Strea
         var awaited = isHeldUp ? null : frames.begun();
         if (patience.isOver(ctx.channel(), awaited, answers.count(), StreamTimers.nowMs())) {
             LOG.debug("closing the connection of {}: it is silent", caller.address());
-            context.metrics().kafkaClosed("silent");
+            context.metrics().kafkaClosed("idle");
             var _ = ctx.close();
         } else {
             watchLater(ctx);

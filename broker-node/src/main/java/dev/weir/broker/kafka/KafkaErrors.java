@@ -40,7 +40,7 @@ public final class KafkaErrors {
             case NODE_OVERLOADED, LOG_DIR_FULL, LOG_DIR_OFFLINE -> Errors.KAFKA_STORAGE_ERROR;
             case STORED_BATCH_CORRUPT -> Errors.CORRUPT_MESSAGE;
             case NOT_LEADER, NO_LEADER -> Errors.NOT_LEADER_OR_FOLLOWER;
-            case FENCED_EPOCH -> Errors.FENCED_LEADER_EPOCH;
+            case FENCED_LEADER_EPOCH -> Errors.FENCED_LEADER_EPOCH;
             case NOT_ENOUGH_REPLICAS -> Errors.NOT_ENOUGH_REPLICAS;
             case HIGH_WATERMARK_NOT_READY -> Errors.OFFSET_NOT_AVAILABLE;
             case OUTCOME_UNKNOWN,

@@ -32,7 +32,7 @@ final class OpenCall implements Call {
 
     private static final Logger LOG = LoggerFactory.getLogger(OpenCall.class);
 
-    private static final String DEFECT = "defect";
+    private static final String DEFECT = "internal_error";
 
     /// Key, version and number of a request.
     static final int HEADER_BYTES_MIN = 8;

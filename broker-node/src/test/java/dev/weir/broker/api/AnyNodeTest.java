@@ -173,7 +173,7 @@ class AnyNodeTest {
         for (int node = 1; node <= 3; node++) {
             var answer = client(node).metadata().describeReplicas(request);
 
-            assertThat(answer.getSilentNodesList()).isEmpty();
+            assertThat(answer.getUnresponsiveNodesList()).isEmpty();
             assertThat(answer.getReplicasList())
                     .hasSize(PARTITIONS)
                     .allSatisfy(

@@ -61,7 +61,7 @@ class ClusterMetricsTest {
             assertThat(sum(cluster, "weir_produce_records_total")).isEqualTo(6);
             assertThat(sum(cluster, "weir_produce_forwarded_records_total")).isEqualTo(4);
             assertThat(sum(cluster, "weir_fetch_responses_total")).isEqualTo(3);
-            assertThat(sum(cluster, "weir_request_refusals_total{api=\"fetch\"")).isEqualTo(3);
+            assertThat(sum(cluster, "weir_request_errors_total{api=\"fetch\"")).isEqualTo(3);
         }
     }
 

@@ -95,7 +95,7 @@ class DamagedBatchTest {
                 .as("nothing comes twice, and nothing was skipped")
                 .isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
 
-        var past = new ConsumeLoop(node.channel(), start.setSkipDamaged(true).build());
+        var past = new ConsumeLoop(node.channel(), start.setSkipCorrupt(true).build());
 
         var rest = (ConsumeResponse) past.next();
         assertThat(rest.getRecords(0).getOffset()).isEqualTo(5);
@@ -116,7 +116,7 @@ class DamagedBatchTest {
                             .hasMessageContainingAll("rots-0", "offset 2", "--to-offset 5");
                 }
             }
-            var past = ConsumerConfig.builder("java").topics("rots").skipDamaged().build();
+            var past = ConsumerConfig.builder("java").topics("rots").skipCorrupt().build();
             try (var consumer = client.consumer(past)) {
                 assertThat(consumer.poll(LONG).getFirst().offset()).isEqualTo(5);
                 assertThat(consumer.skippedBatches()).isEqualTo(1);

@@ -12,7 +12,6 @@ import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConfigSource;
 import dev.weir.api.v1.CreateTopicRequest;
-import dev.weir.api.v1.DecidingConfig;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.ExplainPartitionRequest;
 import dev.weir.api.v1.ExplainPartitionResponse;
@@ -22,6 +21,7 @@ import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.Finding;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.RecordsToDelete;
+import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
@@ -125,7 +125,7 @@ public class ExplainTest {
 
             assertThat(finding.getConfigsList())
                     .containsExactly(
-                            DecidingConfig.newBuilder()
+                            RelevantConfig.newBuilder()
                                     .setName("retention.ms")
                                     .setValue("1")
                                     .setSource(ConfigSource.CONFIG_SOURCE_TOPIC)

@@ -293,7 +293,7 @@ class FailingDiskTest {
                             .build();
             var refused = refusal(() -> client.produce().append(stale));
             int now = client.append(topic, batch("b")).getLeaderEpoch();
-            assertThat(refused.reason()).isEqualTo(ErrorReason.FENCED_EPOCH);
+            assertThat(refused.reason()).isEqualTo(ErrorReason.FENCED_LEADER_EPOCH);
             assertThat(refused.metadata("epoch")).isEqualTo(String.valueOf(now));
             assertThat(now).isGreaterThan(before);
         }

@@ -84,7 +84,7 @@ class GroupErrorsTest {
 
         var error = ErrorMapping.toError(answer.getError());
         assertThat(error.reason()).isEqualTo(ErrorReason.FENCED_MEMBER_EPOCH);
-        assertThat(error.metadata()).containsEntry("refused_partitions", "t-7");
+        assertThat(error.metadata()).containsEntry("rejected_partitions", "t-7");
     }
 
     @Test

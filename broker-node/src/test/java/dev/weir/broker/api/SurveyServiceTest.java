@@ -7,24 +7,24 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.ProtocolMessageEnum;
 
 import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.DescribeGroupProgressRequest;
 import dev.weir.api.v1.DescribeNodesRequest;
 import dev.weir.api.v1.ExplainClusterRequest;
 import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.api.v1.GroupFilter;
 import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.GroupOrder;
 import dev.weir.api.v1.GroupRow;
 import dev.weir.api.v1.GroupServiceGrpc;
-import dev.weir.api.v1.GroupsKind;
 import dev.weir.api.v1.ListChangesRequest;
 import dev.weir.api.v1.NewRecord;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.api.v1.SearchTopicsRequest;
-import dev.weir.api.v1.SurveyServiceGrpc;
-import dev.weir.api.v1.TopicKind;
+import dev.weir.api.v1.TopicFilter;
 import dev.weir.api.v1.TopicOrder;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.TopicRow;
@@ -95,8 +95,8 @@ class SurveyServiceTest {
         return TopicRef.newBuilder().setName(name).build();
     }
 
-    private static SurveyServiceGrpc.SurveyServiceBlockingStub survey(int node) {
-        return SurveyServiceGrpc.newBlockingStub(cluster.channel(node));
+    private static ClusterStatusServiceGrpc.ClusterStatusServiceBlockingStub survey(int node) {
+        return ClusterStatusServiceGrpc.newBlockingStub(cluster.channel(node));
     }
 
     /// A look may be some seconds old.
@@ -126,12 +126,12 @@ class SurveyServiceTest {
                                                                             && one.getDirectories(0)
                                                                                             .getTotalBytes()
                                                                                     > 0
-                                                                            && one.getMayStop())
+                                                                            && one.getSafeToStop())
                                                     .count()
                                             == 3);
 
             assertThat(answer.getNodesList())
-                    .allMatch(each -> each.getServing() && each.getVoter() && each.getMayStop())
+                    .allMatch(each -> each.getServing() && each.getVoter() && each.getSafeToStop())
                     .allMatch(each -> each.getDirectories(0).getTotalBytes() > 0)
                     .filteredOn(each -> each.getController())
                     .hasSize(1);
@@ -152,8 +152,8 @@ class SurveyServiceTest {
         assertThat(all.getTopicsList())
                 .extracting(TopicRow::getName)
                 .containsExactly("orders", "payments");
-        assertThat(all.getTopicsInAll()).isEqualTo(2);
-        assertThat(all.getPartitionsInAll()).isEqualTo(6);
+        assertThat(all.getTotalTopics()).isEqualTo(2);
+        assertThat(all.getTotalPartitions()).isEqualTo(6);
         var second =
                 survey(2)
                         .searchTopics(
@@ -177,18 +177,18 @@ class SurveyServiceTest {
                                         survey(3)
                                                 .searchGroups(
                                                         SearchGroupsRequest.newBuilder()
-                                                                .setNamePart("ORDERS")
+                                                                .setNameContains("ORDERS")
                                                                 .build()),
                                 each ->
                                         each.getGroupsCount() == 1
-                                                && each.getGroups(0).getUnread() > 0)
+                                                && each.getGroups(0).getLag() > 0)
                         .getGroups(0);
 
         assertThat(billing)
                 .returns("billing", GroupRow::getGroup)
-                .returns(6L, GroupRow::getUnread)
+                .returns(6L, GroupRow::getLag)
                 .returns(0, GroupRow::getMembers);
-        assertThat(billing.getBehindMs()).isPositive();
+        assertThat(billing.getLagMs()).isPositive();
         var progress =
                 survey(1)
                         .describeGroupProgress(
@@ -211,7 +211,7 @@ class SurveyServiceTest {
                         .listChanges(
                                 ListChangesRequest.newBuilder()
                                         .setText("deleted")
-                                        .setPeopleOnly(true)
+                                        .setUserInitiatedOnly(true)
                                         .build())
                         .getChangesList();
 
@@ -221,15 +221,15 @@ class SurveyServiceTest {
                         change -> {
                             assertThat(change.getText()).endsWith("deleted gone");
                             assertThat(change.getAuthor().getHost()).isEqualTo("127.0.0.1");
-                            assertThat(change.getAuthor().getDoor()).isEqualTo("grpc");
+                            assertThat(change.getAuthor().getProtocol()).isEqualTo("grpc");
                         });
     }
 
     @Test
     void theNumbersOfTheApiAreTheOrderOfTheRooms() {
-        assertSame(TopicKind.values(), TopicSearch.Kind.values());
+        assertSame(TopicFilter.values(), TopicSearch.Kind.values());
         assertSame(TopicOrder.values(), TopicSearch.Order.values());
-        assertSame(GroupsKind.values(), GroupSearch.Kind.values());
+        assertSame(GroupFilter.values(), GroupSearch.Kind.values());
         assertSame(GroupOrder.values(), GroupSearch.Order.values());
     }
 

@@ -3,13 +3,13 @@ package dev.weir.broker.api;
 
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
-import dev.weir.api.v1.CommitAnswer;
+import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.MemberCommit;
-import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.MemberJoin;
 import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiError;
@@ -34,19 +34,19 @@ public final class TestMember implements StreamObserver<JoinResponse> {
     private final StreamObserver<JoinRequest> requests;
 
     /// Joins, and acknowledges whatever it is told.
-    public TestMember(Channel channel, Membership membership) {
+    public TestMember(Channel channel, MemberJoin membership) {
         this(channel, membership, true);
     }
 
     /// @param isObedient whether it acknowledges
-    public TestMember(Channel channel, Membership membership, boolean isObedient) {
+    public TestMember(Channel channel, MemberJoin membership, boolean isObedient) {
         this.isObedient = isObedient;
         requests = GroupServiceGrpc.newStub(channel).join(this);
         requests.onNext(JoinRequest.newBuilder().setJoin(membership).build());
     }
 
-    public static Membership.Builder of(String group, String... topics) {
-        return Membership.newBuilder()
+    public static MemberJoin.Builder of(String group, String... topics) {
+        return MemberJoin.newBuilder()
                 .setGroup(group)
                 .setSubscription(Subscription.newBuilder().addAllTopics(List.of(topics)));
     }
@@ -113,7 +113,7 @@ public final class TestMember implements StreamObserver<JoinResponse> {
         }
     }
 
-    public CommitAnswer commit(long epoch, AssignedPartition partition, long offset) {
+    public CommitResult commit(long epoch, AssignedPartition partition, long offset) {
         requests.onNext(
                 JoinRequest.newBuilder()
                         .setCommit(
@@ -130,7 +130,7 @@ public final class TestMember implements StreamObserver<JoinResponse> {
                                                         .setPartition(partition.getPartition())
                                                         .setOffset(offset)))
                         .build());
-        return await(CommitAnswer.class, answer -> answer.getRequestId() == offset, "an answer");
+        return await(CommitResult.class, answer -> answer.getRequestId() == offset, "an answer");
     }
 
     public void leave() {

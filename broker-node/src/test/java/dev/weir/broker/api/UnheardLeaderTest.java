@@ -77,7 +77,7 @@ class UnheardLeaderTest {
         assertThat(ExplainTest.codes(answer.getFindingsList()))
                 .containsExactly(
                         FindingCode.FINDING_CODE_NO_CONTROLLER,
-                        FindingCode.FINDING_CODE_LEADER_SILENT);
+                        FindingCode.FINDING_CODE_LEADER_UNRESPONSIVE);
         assertThat(answer.getFindings(1).getNodesList()).containsExactly(LEADER);
         assertThat(answer.getNodeId()).isEqualTo(SELF);
         assertThat(answer.getPartition().hasHighWatermark()).isFalse();
@@ -92,7 +92,7 @@ class UnheardLeaderTest {
                                         ExplainGroupRequest.newBuilder().setGroup("g").build()));
 
         assertThat(ExplainTest.codes(answer.getFindingsList()))
-                .containsExactly(FindingCode.FINDING_CODE_GROUP_COORDINATOR_SILENT);
+                .containsExactly(FindingCode.FINDING_CODE_GROUP_COORDINATOR_UNRESPONSIVE);
         assertThat(answer.getFindings(0).getCommand())
                 .isEqualTo("weir explain partition __consumer_offsets 0");
         assertThat(answer.hasGroup()).isFalse();

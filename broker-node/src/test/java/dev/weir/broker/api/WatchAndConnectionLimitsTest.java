@@ -42,7 +42,7 @@ class WatchAndConnectionLimitsTest {
 
     @Test
     void refusesCallsOnOneConnectionTooMany() {
-        try (var node = TestNode.start(directory, Map.of("connections.max", "1"))) {
+        try (var node = TestNode.start(directory, Map.of("max.connections", "1"))) {
             var first = new ApiClient(node.channel());
             var question = GetServerInfoRequest.getDefaultInstance();
             first.metadata().getServerInfo(question);

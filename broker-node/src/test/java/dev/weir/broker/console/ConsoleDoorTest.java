@@ -46,11 +46,11 @@ class ConsoleDoorTest {
                 TestNode.start(
                         directory,
                         Map.of(
-                                "console",
+                                "console.enable",
                                 "true",
                                 "console.address",
                                 "127.0.0.1:" + port,
-                                "console.hosts",
+                                "console.allowed.hosts",
                                 "ops.example",
                                 "metrics.address",
                                 "127.0.0.1:" + metricsPort));
@@ -140,11 +140,13 @@ class ConsoleDoorTest {
         assertThat(post("weir.v1.MetadataService/ListTopics", "{}").body())
                 .contains("\"name\":\"orders\"", "\"partitions\":2");
 
-        var changes = post("weir.v1.SurveyService/ListChanges", "{\"peopleOnly\":true}").body();
+        var changes =
+                post("weir.v1.ClusterStatusService/ListChanges", "{\"userInitiatedOnly\":true}")
+                        .body();
 
         assertThat(changes)
                 .contains("made orders, 2 partitions")
-                .contains("\"host\":\"127.0.0.1\"", "\"door\":\"console\"");
+                .contains("\"host\":\"127.0.0.1\"", "\"protocol\":\"console\"");
     }
 
     @ParameterizedTest
@@ -310,7 +312,11 @@ class ConsoleDoorTest {
                             () ->
                                     TestNode.start(
                                             directory,
-                                            Map.of("console", "true", "console.address", address)))
+                                            Map.of(
+                                                    "console.enable",
+                                                    "true",
+                                                    "console.address",
+                                                    address)))
                     .isInstanceOf(BrokerStartException.class)
                     .hasMessageContaining("console.address");
         }
@@ -431,9 +437,16 @@ class ConsoleDoorTest {
 
         fields.forEach(
                 field -> answers.add(post("weir.v1.FetchService/Search", search.formatted(field))));
-        answers.add(post("weir.v1.SurveyService/SearchTopics", "{\"namePart\":\"" + text + "\"}"));
-        answers.add(post("weir.v1.SurveyService/SearchGroups", "{\"namePart\":\"" + text + "\"}"));
-        answers.add(post("weir.v1.SurveyService/ListChanges", "{\"text\":\"" + text + "\"}"));
+        answers.add(
+                post(
+                        "weir.v1.ClusterStatusService/SearchTopics",
+                        "{\"nameContains\":\"" + text + "\"}"));
+        answers.add(
+                post(
+                        "weir.v1.ClusterStatusService/SearchGroups",
+                        "{\"nameContains\":\"" + text + "\"}"));
+        answers.add(
+                post("weir.v1.ClusterStatusService/ListChanges", "{\"text\":\"" + text + "\"}"));
 
         assertThat(answers)
                 .allSatisfy(answer -> assertThat(answer.body()).contains("INVALID_REQUEST"));

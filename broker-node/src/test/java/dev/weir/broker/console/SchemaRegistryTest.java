@@ -105,7 +105,7 @@ class SchemaRegistryTest {
         assertThat(missing.body().toStringUtf8()).contains("127.0.0.1 has no schema 9");
         assertThat(silent.status()).isEqualTo(503);
         assertThat(silent.body().toStringUtf8()).contains("no schema from 127.0.0.1");
-        assertThat(none.body().toStringUtf8()).contains("schema.registry");
+        assertThat(none.body().toStringUtf8()).contains("schema.registry.url");
         assertThat(silent.body().toStringUtf8()).doesNotContain("p%40ss", "p@ss");
     }
 }

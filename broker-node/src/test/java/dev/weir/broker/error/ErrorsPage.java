@@ -63,18 +63,18 @@ final class ErrorsPage {
                 | `limit` | `MESSAGE_TOO_LARGE`, `SUBSCRIPTION_LIMIT`, `DECOMPRESSED_SIZE_EXCEEDED`; `PARTITION_LIMIT` unless the controller found it | the limit that was passed |
                 | `log_start`, `high_watermark` | `OFFSET_OUT_OF_RANGE` | first offset that is there; end of what may be read |
                 | `log_end` | `OFFSET_OUT_OF_RANGE` | of a batch that keeps its offsets: where the next one has to begin |
-                | `leader_hint` | `NOT_LEADER`, `FENCED_EPOCH`, `NO_CONTROLLER` | node id of the leader, when one is known |
-                | `epoch` | `NOT_LEADER`, `FENCED_EPOCH` | the leader epoch that this node knows |
+                | `leader_hint` | `NOT_LEADER`, `FENCED_LEADER_EPOCH`, `NO_CONTROLLER` | node id of the leader, when one is known |
+                | `epoch` | `NOT_LEADER`, `FENCED_LEADER_EPOCH` | the leader epoch that this node knows |
                 | `epoch` | `PRODUCER_FENCED` | the newest epoch of the producer |
                 | `producer_id` | `OUT_OF_ORDER_SEQUENCE`, `UNKNOWN_PRODUCER_ID`; `PRODUCER_FENCED` of a batch | whose batch it was |
                 | `expected_sequence`, `actual_sequence` | `OUT_OF_ORDER_SEQUENCE` | the only new sequence that would be taken; the one that came |
                 | `isr`, `min_insync_replicas` | `NOT_ENOUGH_REPLICAS` | how many there are; how many are asked for |
                 | `stored_partitions` | any, of structured records that went to several partitions | the partitions that did store theirs |
-                | `refused_partitions` | `FENCED_MEMBER_EPOCH` | as TOPIC-PARTITION, separated by commas: those whose offsets were not committed |
+                | `rejected_partitions` | `FENCED_MEMBER_EPOCH` | as TOPIC-PARTITION, separated by commas: those whose offsets were not committed |
                 | `topic`, `partition` | `STORED_BATCH_CORRUPT` | name and number of the partition that is damaged |
                 | `offset` | `STORED_BATCH_CORRUPT` of a read | the batch that cannot be given |
                 | `next_offset` | the same, where it can be told | where to read on |
-                | `damage` | `STORED_BATCH_CORRUPT` of a read | what is wrong with the batch |
+                | `corruption` | `STORED_BATCH_CORRUPT` of a read | what is wrong with the batch |
                 | `credit` | `CREDIT_OVERRUN` | bytes of credit that were left |
                 | `earliest`, `latest` | `METADATA_OFFSET_UNAVAILABLE` | what can be shown |
                 | `latest` | `METADATA_OFFSET_NOT_REACHED` | what the node has reached |

@@ -160,7 +160,7 @@ class KafkaFuzzTest {
                     List.of(
                             "weir_produce_budget_used_bytes 0.0",
                             "weir_kafka_open_connections 0.0",
-                            "weir_kafka_closed_connections_total{cause=\"defect\"} 0.0")) {
+                            "weir_kafka_closed_connections_total{cause=\"internal_error\"} 0.0")) {
                 if (!metrics.contains(idle)) {
                     wrong.add(idle);
                 }

@@ -17,7 +17,7 @@ final class MetricsPage {
                 without authentication: keep the address on loopback or on a private network.
 
                 Scrapers may use any host name. A browser, recognized by its `User-Agent`, `Accept-Language` or `Sec-Fetch-Site`
-                header, gets `/metrics` only by an IP address, `localhost`, one of the node's own names or a name in `console.hosts`,
+                header, gets `/metrics` only by an IP address, `localhost`, one of the node's own names or a name in `console.allowed.hosts`,
                 and not from a page of another site. This protects against DNS rebinding.
 
                 Names are `weir_<area>_<thing>_<unit>`. No meter is per topic, partition or client, so their number does not grow

@@ -82,7 +82,7 @@ class MetricsPageTest {
         try (var node = TestNode.start(directory, Map.of("metrics.address", address));
                 var http = HttpClient.newHttpClient()) {
             assertThat(get(http, address, "/metrics").body())
-                    .contains("\nweir_node_doubted_clocks 0");
+                    .contains("\nweir_node_clock_unreliable 0");
 
             long monthAgoMs = System.currentTimeMillis() - Duration.ofDays(30).toMillis();
             var known = ByteBuffer.allocate(Long.BYTES).putLong(monthAgoMs).array();
@@ -97,7 +97,7 @@ class MetricsPageTest {
                                     .write(known));
 
             assertThat(get(http, address, "/metrics").body())
-                    .contains("\nweir_node_doubted_clocks 1");
+                    .contains("\nweir_node_clock_unreliable 1");
         }
     }
 

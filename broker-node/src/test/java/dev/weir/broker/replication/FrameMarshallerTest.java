@@ -63,7 +63,7 @@ class FrameMarshallerTest {
         assertThat(request.getMessages(1).getAck().getAppendedEnd()).isEqualTo(99);
         assertThat(request.getMessages(1).getAck().getDurableEnd()).isEqualTo(98);
         assertThat(request.getMessages(1).getAck().getHighWatermark()).isEqualTo(97);
-        assertThat(request.getMessages(1).getAck().getReadersWait()).isTrue();
+        assertThat(request.getMessages(1).getAck().getReadersWaiting()).isTrue();
         assertThat(request.toByteArray().length).isLessThanOrEqualTo(bytes.length);
     }
 
@@ -97,7 +97,7 @@ class FrameMarshallerTest {
         assertThat(push.getLogStart()).isEqualTo(15);
         assertThat(push.getBatches()).isEqualTo(ByteString.copyFrom(batches.buffer()));
         assertThat(response.getMessages(3).getPush().getBatches().isEmpty()).isTrue();
-        assertThat(response.getMessages(4).hasRefused()).isTrue();
+        assertThat(response.getMessages(4).hasRejected()).isTrue();
     }
 
     @Test

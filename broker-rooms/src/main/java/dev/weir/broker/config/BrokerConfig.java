@@ -29,11 +29,15 @@ public final class BrokerConfig {
 
     private final Map<BrokerConfigKey<?>, Object> values;
     private final Map<String, String> dynamicDefaults;
+    private final List<String> warnings;
 
     private BrokerConfig(
-            Map<BrokerConfigKey<?>, Object> values, Map<String, String> dynamicDefaults) {
+            Map<BrokerConfigKey<?>, Object> values,
+            Map<String, String> dynamicDefaults,
+            List<String> warnings) {
         this.values = Map.copyOf(values);
         this.dynamicDefaults = Map.copyOf(dynamicDefaults);
+        this.warnings = List.copyOf(warnings);
     }
 
     /// Reads and checks a file. Relative directories in it are relative to the file's directory.
@@ -90,7 +94,7 @@ public final class BrokerConfig {
     public BrokerConfig withClusterId(UUID clusterId) {
         var withIt = new HashMap<>(values);
         withIt.put(BrokerConfigKey.CLUSTER_ID, clusterId);
-        return new BrokerConfig(withIt, dynamicDefaults);
+        return new BrokerConfig(withIt, dynamicDefaults, warnings);
     }
 
     /// The node's number in the cluster, at least 1.
@@ -204,13 +208,20 @@ public final class BrokerConfig {
         return dynamicDefaults;
     }
 
+    /// Returns one line for each deprecated or ambiguous key, to be shown to the operator.
+    public List<String> warnings() {
+        return warnings;
+    }
+
     /// One reading: turns entries into checked values, or ends with the first problem.
     private record Reader(Map<String, ConfigFile.Entry> entries, Path file, Path base) {
 
         BrokerConfig read() {
             var values = new HashMap<BrokerConfigKey<?>, Object>();
             var dynamicDefaults = new TreeMap<String, String>();
-            entries.forEach(
+            var warnings = new ArrayList<String>();
+            var current = DeprecatedKeys.translate(entries, this::at, warnings::add);
+            current.forEach(
                     (name, entry) -> {
                         var key = BrokerConfigKey.named(name);
                         if (key.isPresent()) {
@@ -239,12 +250,12 @@ public final class BrokerConfig {
                     values.put(key, parse(key, new ConfigFile.Entry(defaultText, 0)));
                 }
             }
-            if (entries.containsKey(BrokerConfigKey.BATCH_MAX_BYTES.name())) {
+            if (current.containsKey(BrokerConfigKey.BATCH_MAX_BYTES.name())) {
                 dynamicDefaults.put(
                         ConfigKeys.MAX_MESSAGE_BYTES.name(),
                         String.valueOf(values.get(BrokerConfigKey.BATCH_MAX_BYTES)));
             }
-            var config = new BrokerConfig(values, dynamicDefaults);
+            var config = new BrokerConfig(values, dynamicDefaults, warnings);
             checkTogether(config);
             return config;
         }
@@ -345,7 +356,7 @@ public final class BrokerConfig {
             for (var directory : config.logDirs()) {
                 if (!seen.add(directory)) {
                     throw problem(
-                            "log.dirs names %s, which is in use already: name each directory once, and data.dir and metadata.dir not at all"
+                            "data.extra.dirs names %s, which is in use already: name each directory once, and data.dir and metadata.dir not at all"
                                     .formatted(directory));
                 }
             }

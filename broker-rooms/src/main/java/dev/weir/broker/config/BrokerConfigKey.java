@@ -91,7 +91,7 @@ public record BrokerConfigKey<T>(
                             + " directory of the configuration file.");
     public static final BrokerConfigKey<List<Path>> LOG_DIRS =
             optional(
-                    "log.dirs",
+                    "data.extra.dirs",
                     ConfigType.directories(),
                     "",
                     "",
@@ -182,7 +182,7 @@ public record BrokerConfigKey<T>(
                             + " when it is not set.");
     public static final BrokerConfigKey<Boolean> CONSOLE =
             optional(
-                    "console",
+                    "console.enable",
                     ConfigType.bool(),
                     "",
                     "true",
@@ -197,7 +197,7 @@ public record BrokerConfigKey<T>(
                             + " if that port is taken.");
     public static final BrokerConfigKey<List<String>> CONSOLE_HOSTS =
             optional(
-                    "console.hosts",
+                    "console.allowed.hosts",
                     ConfigType.hosts(),
                     "",
                     "",
@@ -207,7 +207,7 @@ public record BrokerConfigKey<T>(
                         + " console through the reader's browser.");
     public static final BrokerConfigKey<Secret<URI>> SCHEMA_REGISTRY =
             optional(
-                    "schema.registry",
+                    "schema.registry.url",
                     ConfigType.secret(ConfigType.httpAddress()),
                     "",
                     null,
@@ -216,7 +216,7 @@ public record BrokerConfigKey<T>(
                         + " so it is never returned or logged.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL =
             optional(
-                    "kafka.protocol",
+                    "kafka.protocol.enable",
                     ConfigType.bool(),
                     "",
                     "true",
@@ -347,23 +347,24 @@ public record BrokerConfigKey<T>(
                             + " node.");
     public static final BrokerConfigKey<Integer> BATCH_MAX_BYTES =
             optional(
-                    "batch.max.bytes",
-                    ConfigType.integer(KIB, 32 * MIB),
+                    "message.max.bytes",
+                    ConfigType.integer(KIB, DeprecatedKeys.BATCH_LIMIT_MAX),
                     "bytes",
                     ConfigKeys.MAX_MESSAGE_BYTES.defaultText(),
                     "Largest record batch, all of its bytes, for topics that do not say it by"
                             + " `max.message.bytes`.");
     public static final BrokerConfigKey<Integer> MESSAGE_MAX_BYTES =
             optional(
-                    "message.max.bytes",
+                    "grpc.max.message.bytes",
                     ConfigType.integer(64 * KIB, 33 * MIB),
                     "bytes",
-                    String.valueOf(4 * MIB),
+                    String.valueOf(DeprecatedKeys.GRPC_LIMIT_DEFAULT),
                     "Largest gRPC message that clients may send, before and after its"
-                        + " decompression. More is needed only where they send larger batches.");
+                            + " decompression. More is needed only where they send larger batches."
+                            + " If not set, a larger `message.max.bytes` raises it to that value.");
     public static final BrokerConfigKey<Integer> CONNECTIONS_MAX =
             optional(
-                    "connections.max",
+                    "max.connections",
                     ConfigType.integer(1, 1_000_000),
                     "",
                     "10000",
@@ -415,7 +416,8 @@ public record BrokerConfigKey<T>(
                     "bytes",
                     null,
                     "What a produce stream may send before its first answer, and thus its largest"
-                        + " request. If not set: 4 MiB, or `message.max.bytes` if that is larger.");
+                        + " request. If not set: 4 MiB, or `grpc.max.message.bytes` if that is"
+                        + " larger.");
     public static final BrokerConfigKey<Long> FETCH_CREDIT_MAX_BYTES =
             optional(
                     "fetch.credit.max.bytes",
@@ -456,21 +458,21 @@ public record BrokerConfigKey<T>(
                             + " then, once more, for the acknowledgements it owes.");
     public static final BrokerConfigKey<LogLevel> LOG_LEVEL =
             optional(
-                    "log.level",
+                    "logging.level",
                     ConfigType.choice(LogLevel.class),
                     "",
                     "info",
                     "How much the node logs to its standard error.");
     public static final BrokerConfigKey<Map<String, LogLevel>> LOG_LEVELS =
             optional(
-                    "log.levels",
+                    "logging.levels",
                     ConfigType.levels(),
                     "",
                     "",
                     "Levels of single loggers, for example `dev.weir.broker=debug`.");
     public static final BrokerConfigKey<LogFormat> LOG_FORMAT =
             optional(
-                    "log.format",
+                    "logging.format",
                     ConfigType.choice(LogFormat.class),
                     "",
                     "text",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
-import dev.weir.api.internal.v1.BrokerBeat;
+import dev.weir.api.internal.v1.BrokerHeartbeat;
 import dev.weir.api.internal.v1.BrokerSessionOpened;
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.NotController;
@@ -133,7 +133,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                             open(
                                     ProtoValues.node(request.getOpen().getNodeId()),
                                     ProtoValues.id(request.getOpen().getIncarnation()));
-                    case BEAT -> beat(request.getBeat());
+                    case HEARTBEAT -> beat(request.getHeartbeat());
                     case MESSAGE_NOT_SET ->
                             throw new IllegalArgumentException("an empty session message");
                 }
@@ -157,7 +157,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                             .build());
         }
 
-        private void beat(BrokerBeat beat) {
+        private void beat(BrokerHeartbeat beat) {
             if (session == null) {
                 throw new IllegalArgumentException("a heartbeat before its session");
             }
@@ -166,8 +166,8 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                         new Heartbeat(
                                 ProtoValues.natural(beat.getMetadataOffset(), "metadata offset"),
                                 ProtoValues.natural(beat.getOldestWorkMs(), "work age"),
-                                beat.getClockDoubted(),
-                                ProtoValues.natural(beat.getDeafMs(), "deaf time"),
+                                beat.getClockUnreliable(),
+                                ProtoValues.natural(beat.getStalledConnectionMs(), "deaf time"),
                                 switch (beat.getGcPressure()) {
                                     case GC_PRESSURE_NORMAL -> GcPressure.NORMAL;
                                     case GC_PRESSURE_ELEVATED, UNRECOGNIZED -> GcPressure.ELEVATED;

@@ -3,8 +3,8 @@ package dev.weir.broker.controller;
 
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
-import dev.weir.api.internal.v1.ReadPastImageRequest;
-import dev.weir.api.internal.v1.ReadPastImageResponse;
+import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
+import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.codec.ProtoValues;
@@ -153,8 +153,8 @@ public final class FedMetadataSource implements MetadataSource, AutoCloseable {
         }
         MetadataFeedServiceGrpc.newStub(channel)
                 .withDeadlineAfter(PAST_MS, TimeUnit.MILLISECONDS)
-                .readPastImage(
-                        ReadPastImageRequest.newBuilder().setAtOffset(offset).build(),
+                .readHistoricalImage(
+                        ReadHistoricalImageRequest.newBuilder().setAtOffset(offset).build(),
                         new Past(answer));
         return answer;
     }
@@ -167,7 +167,7 @@ public final class FedMetadataSource implements MetadataSource, AutoCloseable {
     }
 
     /// Puts a past image together.
-    private static final class Past implements StreamObserver<ReadPastImageResponse> {
+    private static final class Past implements StreamObserver<ReadHistoricalImageResponse> {
 
         private final CompletableFuture<ImageAt> answer;
         private final ImageStreams.Assembly assembly = new ImageStreams.Assembly();
@@ -177,9 +177,9 @@ public final class FedMetadataSource implements MetadataSource, AutoCloseable {
         }
 
         @Override
-        public void onNext(ReadPastImageResponse response) {
+        public void onNext(ReadHistoricalImageResponse response) {
             try {
-                switch (response.getAnswerCase()) {
+                switch (response.getResultCase()) {
                     case IMAGE ->
                             assembly.add(response.getImage())
                                     .ifPresent(image -> answer.complete(new ImageAt.Found(image)));
@@ -188,7 +188,7 @@ public final class FedMetadataSource implements MetadataSource, AutoCloseable {
                                     new ImageAt.Unavailable(
                                             response.getUnavailable().getEarliest(),
                                             response.getUnavailable().getLatest()));
-                    case ANSWER_NOT_SET -> {}
+                    case RESULT_NOT_SET -> {}
                 }
             } catch (MetadataException e) {
                 answer.completeExceptionally(e);

@@ -3,10 +3,10 @@ package dev.weir.broker.controller;
 
 import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
+import dev.weir.api.internal.v1.HistoryUnavailable;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
-import dev.weir.api.internal.v1.PastUnavailable;
-import dev.weir.api.internal.v1.ReadPastImageRequest;
-import dev.weir.api.internal.v1.ReadPastImageResponse;
+import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
+import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.metadata.history.ImageAt;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.turns.NamedThreads;
@@ -89,10 +89,11 @@ public final class MetadataFeedService extends MetadataFeedServiceGrpc.MetadataF
     }
 
     @Override
-    public void readPastImage(
-            ReadPastImageRequest request, StreamObserver<ReadPastImageResponse> answer) {
-        var call = (ServerCallStreamObserver<ReadPastImageResponse>) answer;
-        var responses = new ArrayDeque<ReadPastImageResponse>();
+    public void readHistoricalImage(
+            ReadHistoricalImageRequest request,
+            StreamObserver<ReadHistoricalImageResponse> answer) {
+        var call = (ServerCallStreamObserver<ReadHistoricalImageResponse>) answer;
+        var responses = new ArrayDeque<ReadHistoricalImageResponse>();
         var isRead = new boolean[1];
         // Both run on the readers' one thread: what is read is sent as the transport takes it.
         Runnable send =
@@ -137,21 +138,22 @@ public final class MetadataFeedService extends MetadataFeedServiceGrpc.MetadataF
         }
     }
 
-    private void read(ReadPastImageRequest request, ArrayDeque<ReadPastImageResponse> responses) {
+    private void read(
+            ReadHistoricalImageRequest request, ArrayDeque<ReadHistoricalImageResponse> responses) {
         switch (quorum.history().imageAt(Math.max(0, request.getAtOffset()))) {
             case ImageAt.Found(var image) ->
                     ImageStreams.parts(image)
                             .forEach(
                                     part ->
                                             responses.add(
-                                                    ReadPastImageResponse.newBuilder()
+                                                    ReadHistoricalImageResponse.newBuilder()
                                                             .setImage(part)
                                                             .build()));
             case ImageAt.Unavailable(var earliest, var latest) ->
                     responses.add(
-                            ReadPastImageResponse.newBuilder()
+                            ReadHistoricalImageResponse.newBuilder()
                                     .setUnavailable(
-                                            PastUnavailable.newBuilder()
+                                            HistoryUnavailable.newBuilder()
                                                     .setEarliest(earliest)
                                                     .setLatest(latest))
                                     .build());

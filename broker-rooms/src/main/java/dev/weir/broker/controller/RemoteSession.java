@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
-import dev.weir.api.internal.v1.BrokerBeat;
+import dev.weir.api.internal.v1.BrokerHeartbeat;
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.GcPressure;
 import dev.weir.api.internal.v1.NotController;
@@ -63,7 +63,7 @@ final class RemoteSession implements BrokerSession {
     private long guesses;
     private boolean isLookDue;
     private volatile boolean isClosed;
-    private volatile BrokerBeat lastBeat = BrokerBeat.getDefaultInstance();
+    private volatile BrokerHeartbeat lastBeat = BrokerHeartbeat.getDefaultInstance();
 
     RemoteSession(
             ControllerAccess access,
@@ -95,17 +95,17 @@ final class RemoteSession implements BrokerSession {
             return;
         }
         lastBeat =
-                BrokerBeat.newBuilder()
+                BrokerHeartbeat.newBuilder()
                         .setMetadataOffset(beat.metadataOffset())
                         .setOldestWorkMs(beat.oldestWorkMs())
-                        .setClockDoubted(beat.isClockDoubted())
+                        .setClockUnreliable(beat.isClockDoubted())
                         .setGcPressure(
                                 switch (beat.gcPressure()) {
                                     case NORMAL -> GcPressure.GC_PRESSURE_NORMAL;
                                     case ELEVATED -> GcPressure.GC_PRESSURE_ELEVATED;
                                     case OVERLOADED -> GcPressure.GC_PRESSURE_OVERLOADED;
                                 })
-                        .setDeafMs(beat.deafMs())
+                        .setStalledConnectionMs(beat.deafMs())
                         .build();
         if (local != null) {
             local.heartbeat(beat);
@@ -253,7 +253,7 @@ final class RemoteSession implements BrokerSession {
         /// A beat that the transport does not take now would be late anyway: the next one is newer.
         private void beat() {
             if (requests != null && requests.isReady()) {
-                send(SessionRequest.newBuilder().setBeat(lastBeat).build());
+                send(SessionRequest.newBuilder().setHeartbeat(lastBeat).build());
             }
         }
 

@@ -59,7 +59,7 @@ public final class ControllerErrors {
                     of(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION, refusal);
             case UNKNOWN_TOPIC_ID -> of(ErrorReason.UNKNOWN_TOPIC_ID, refusal);
             case UNKNOWN_BROKER -> of(ErrorReason.UNKNOWN_BROKER, refusal);
-            case FENCED_LEADER_EPOCH -> of(ErrorReason.FENCED_EPOCH, refusal);
+            case FENCED_LEADER_EPOCH -> of(ErrorReason.FENCED_LEADER_EPOCH, refusal);
             case BUSY -> of(ErrorReason.NODE_OVERLOADED, refusal);
             case STALE_REGISTRATION, STALE_INCARNATION -> of(ErrorReason.NODE_NOT_READY, refusal);
             case UNSUPPORTED_VERSION -> of(ErrorReason.UNSUPPORTED, refusal);

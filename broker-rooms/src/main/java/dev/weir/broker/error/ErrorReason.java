@@ -177,13 +177,13 @@ public enum ErrorReason {
                     + " not served.",
             "Bring another replica back: they are mended with its records. Or do without the"
                     + " records: read on at `next_offset`, or have batches like this left out"
-                    + " (`skip_damaged`, `weir consume --skip-damaged`)."),
+                    + " (`skip_corrupt`, `weir consume --skip-corrupt`)."),
     NOT_LEADER(
             Retry.REFRESH,
             "This node does not lead the partition, or not yet in the leader epoch that the"
                     + " caller named.",
             "Refresh metadata and go to `leader_hint`."),
-    FENCED_EPOCH(
+    FENCED_LEADER_EPOCH(
             Retry.REFRESH,
             "The caller named a leader epoch below the leader's.",
             "Refresh metadata and repeat with the epoch in `epoch`."),
@@ -246,7 +246,7 @@ public enum ErrorReason {
     FENCED_MEMBER_EPOCH(
             Retry.NO,
             "Offsets were not committed because the partitions are no longer the member's."
-                    + " `refused_partitions` names them; those of other partitions were.",
+                    + " `rejected_partitions` names them; those of other partitions were.",
             "Nothing: the partition's new owner goes on at the last offset that was committed."),
     INSTANCE_ID_IN_USE(
             Retry.NO,

@@ -219,7 +219,8 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
         var at = damaged.partition();
         long next = damaged.nextOffset().orElse(0);
         var cure =
-                "skip_damaged in ConsumeStart leaves it out, or: weir group reset GROUP --topic "
+                "skip_corrupt in ConsumeStart leaves it out, or: weir group reset-offsets GROUP"
+                    + " --topic "
                         + "%s:%d --to-offset %d".formatted(at.topic(), at.partition(), next);
         return new PartitionErrors(at.topic(), at.partition(), OptionalInt.empty())
                 .damaged(damaged.offset(), damaged.nextOffset(), damaged.damage(), cure);
@@ -235,7 +236,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                         .with("topic", topic)
                         .with("partition", partition)
                         .with("offset", offset)
-                        .with("damage", damage);
+                        .with("corruption", damage);
         return nextOffset.isEmpty() ? error : error.with("next_offset", nextOffset.getAsLong());
     }
 
@@ -268,7 +269,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
         var error =
                 fenced
                         ? error(
-                                ErrorReason.FENCED_EPOCH,
+                                ErrorReason.FENCED_LEADER_EPOCH,
                                 "leader epoch "
                                         + requestEpoch.getAsInt()
                                         + " of %s is over; the current one is "

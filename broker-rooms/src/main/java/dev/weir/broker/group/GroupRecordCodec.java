@@ -4,11 +4,11 @@ package dev.weir.broker.group;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
-import dev.weir.api.internal.v1.FirstSightValue;
 import dev.weir.api.internal.v1.GrantValue;
 import dev.weir.api.internal.v1.GroupKey;
 import dev.weir.api.internal.v1.GroupPartitionKey;
 import dev.weir.api.internal.v1.GroupValue;
+import dev.weir.api.internal.v1.InitialPartitionCountValue;
 import dev.weir.api.internal.v1.MemberValue;
 import dev.weir.api.internal.v1.OffsetValue;
 import dev.weir.broker.group.core.Assignor;
@@ -54,7 +54,7 @@ final class GroupRecordCodec {
             case GroupRecord.Key.OfWish(_, var wish) when wish.isPattern() ->
                     key.setTopicPattern(wish.text());
             case GroupRecord.Key.OfWish(_, var wish) -> key.setTopic(wish.text());
-            case GroupRecord.Key.OfEmptiness _ -> key.setEmptiness(true);
+            case GroupRecord.Key.OfEmptiness _ -> key.setEmptyState(true);
             case GroupRecord.Key.OfClassicMember(_, var memberId) ->
                     key.setClassicMemberId(memberId);
             case GroupRecord.Key.OfGeneration _ -> key.setGeneration(true);
@@ -68,7 +68,8 @@ final class GroupRecordCodec {
         switch (record) {
             case GroupRecord.MemberSaved(_, var member) -> value.setMember(value(member));
             case GroupRecord.OffsetSaved(_, _, var offset) -> value.setOffset(value(offset));
-            case GroupRecord.TopicSeen(_, _, var sight) -> value.setFirstSight(value(sight));
+            case GroupRecord.TopicSeen(_, _, var sight) ->
+                    value.setInitialPartitionCount(value(sight));
             case GroupRecord.Emptied(_, long sinceMs) -> value.setEmptySinceMs(sinceMs);
             case GroupRecord.ClassicMemberSaved(_, var member) ->
                     value.setClassicMember(ClassicValues.of(member));
@@ -97,7 +98,7 @@ final class GroupRecordCodec {
         var group = key.getGroup();
         boolean isGone = valueBytes == null;
         var record =
-                switch (key.getAboutCase()) {
+                switch (key.getSubjectCase()) {
                     case MEMBER_ID ->
                             isGone
                                     ? new GroupRecord.MemberRemoved(group, key.getMemberId())
@@ -116,7 +117,7 @@ final class GroupRecordCodec {
                     case TOPIC -> seen(group, new Wish(key.getTopic(), false), isGone, value);
                     case TOPIC_PATTERN ->
                             seen(group, new Wish(key.getTopicPattern(), true), isGone, value);
-                    case EMPTINESS ->
+                    case EMPTY_STATE ->
                             isGone
                                     ? new GroupRecord.Forgotten(group)
                                     : new GroupRecord.Emptied(group, value.getEmptySinceMs());
@@ -134,7 +135,7 @@ final class GroupRecordCodec {
                                     ? new GroupRecord.GenerationRemoved(group)
                                     : new GroupRecord.GenerationSaved(
                                             group, ClassicValues.generation(value.getGeneration()));
-                    case ABOUT_NOT_SET ->
+                    case SUBJECT_NOT_SET ->
                             throw new InvalidProtocolBufferException("a key about nothing");
                 };
         return new Stored(record, value.getMetadataOffset());
@@ -145,7 +146,7 @@ final class GroupRecordCodec {
         if (isGone) {
             return new GroupRecord.SightRemoved(group, wish);
         }
-        var sight = value.getFirstSight();
+        var sight = value.getInitialPartitionCount();
         var topicId =
                 sight.getTopicId().isEmpty()
                         ? Optional.<UUID>empty()
@@ -154,8 +155,8 @@ final class GroupRecordCodec {
                 group, wish, new FirstSight(topicId, sight.getPartitions()));
     }
 
-    private static FirstSightValue value(FirstSight sight) {
-        var value = FirstSightValue.newBuilder().setPartitions(sight.partitions());
+    private static InitialPartitionCountValue value(FirstSight sight) {
+        var value = InitialPartitionCountValue.newBuilder().setPartitions(sight.partitions());
         sight.topicId().ifPresent(id -> value.setTopicId(bytes(id)));
         return value.build();
     }
@@ -167,7 +168,7 @@ final class GroupRecordCodec {
                         .setInstanceId(member.instanceId())
                         .setClientId(member.client().id())
                         .setHost(member.client().host())
-                        .setBeating(member.client().isBeating())
+                        .setUsesHeartbeats(member.client().isBeating())
                         .setSuspended(member.client().isSuspended())
                         .addAllTopics(subscription.topics())
                         .setTopicPattern(subscription.pattern())
@@ -202,7 +203,7 @@ final class GroupRecordCodec {
                 new MemberClient(
                         value.getClientId(),
                         value.getHost(),
-                        value.getBeating(),
+                        value.getUsesHeartbeats(),
                         value.getProcess().isEmpty()
                                 ? Optional.empty()
                                 : Optional.of(id(value.getProcess())),

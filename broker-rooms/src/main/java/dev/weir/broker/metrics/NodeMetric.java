@@ -54,7 +54,7 @@ public enum NodeMetric {
             "Bytes of large responses without records that are being built or have not been sent"
                     + " yet."),
     RESPONSE_MEMORY_REFUSALS(
-            "weir_response_memory_refusals_total",
+            "weir_response_memory_rejections_total",
             "counter",
             "Responses that were dropped because they did not fit into memory."),
     GROUP_MEMORY_USED(
@@ -74,7 +74,7 @@ public enum NodeMetric {
     CONSUME_SKIPPED(
             "weir_consume_skipped_batches_total",
             "counter",
-            "Damaged batches that `Consume` streams left out because `skip_damaged` was set. Their"
+            "Damaged batches that `Consume` streams left out because `skip_corrupt` was set. Their"
                     + " records are lost to those groups."),
     FETCH_FORWARDED(
             "weir_fetch_forwarded_bytes_total",
@@ -82,19 +82,19 @@ public enum NodeMetric {
             "Size of the batches that this node passed on from another one, which counts them as"
                     + " its own."),
     REFUSALS(
-            "weir_request_refusals_total",
+            "weir_request_errors_total",
             "counter",
             "Refused requests and calls of clients, by `api` and `reason` (`docs/errors.md`)."),
-    STREAMS("weir_stream_open_streams", "gauge", "Open streams of clients, by `api`."),
-    CONNECTIONS("weir_connection_open_connections", "gauge", "Open client connections."),
+    STREAMS("weir_streams_open", "gauge", "Open streams of clients, by `api`."),
+    CONNECTIONS("weir_connections_open", "gauge", "Open client connections."),
     NODE_CONNECTIONS(
-            "weir_connection_open_node_connections",
+            "weir_internal_connections_open",
             "gauge",
             "Open connections of other nodes, those of this node to itself included."),
     CONNECTION_REFUSALS(
-            "weir_connection_refusals_total",
+            "weir_connection_rejections_total",
             "counter",
-            "Client connections closed at once because `connections.max` was reached."),
+            "Client connections closed at once because `max.connections` was reached."),
     KAFKA_CONNECTIONS(
             "weir_kafka_open_connections",
             "gauge",
@@ -107,8 +107,8 @@ public enum NodeMetric {
             "weir_kafka_closed_connections_total",
             "counter",
             "Connections of Kafka's clients that the node closed, by `cause`: `request` for one"
-                + " that cannot be read or answered, `silent` for a client that neither asks nor"
-                + " reads, `defect` for a fault of the node, which its log has."),
+                    + " that cannot be read or answered, `idle` for a client that neither asks nor"
+                    + " reads, `internal_error` for a fault of the node, which its log has."),
     REPLICATION_SENT(
             "weir_replication_sent_bytes_total",
             "counter",
@@ -141,19 +141,16 @@ public enum NodeMetric {
             "gauge",
             "Age of the oldest work that has not ended: a flush, or calls that wait because a disk"
                     + " holds up a write."),
-    PARTITIONS(
-            "weir_partition_count_partitions", "gauge", "Partitions that this node has a copy of."),
-    PARTITIONS_LEADING(
-            "weir_partition_leading_partitions", "gauge", "Partitions that this node leads."),
-    PARTITIONS_OFFLINE(
-            "weir_partition_offline_partitions", "gauge", "Partitions here that take no calls."),
+    PARTITIONS("weir_partitions_hosted", "gauge", "Partitions that this node has a copy of."),
+    PARTITIONS_LEADING("weir_partitions_leading", "gauge", "Partitions that this node leads."),
+    PARTITIONS_OFFLINE("weir_partitions_offline", "gauge", "Partitions here that take no calls."),
     PARTITIONS_AHEAD(
-            "weir_partition_ahead_partitions",
+            "weir_partitions_ahead",
             "gauge",
             "Partitions whose copy here has committed records that their leader lacks: it keeps"
                     + " them, and does not follow (`weir explain partition`)."),
     PARTITION_COMMITTED_CUTS(
-            "weir_partition_committed_cuts_total",
+            "weir_partition_committed_truncations_total",
             "counter",
             "Times that a copy here gave up records that it knew to be committed: only an"
                     + " unclean election may do that."),
@@ -176,16 +173,16 @@ public enum NodeMetric {
             "Time since the last look at the segment that waits longest for one; since the start"
                     + " where there was none."),
     DAMAGED(
-            "weir_scrub_damaged_places_total",
+            "weir_scrub_corrupt_ranges_total",
             "counter",
             "Places in stored records, of some KiB each, that were not what had been written: the"
                     + " disk may be failing."),
     MENDED(
-            "weir_scrub_mended_places_total",
+            "weir_scrub_repaired_ranges_total",
             "counter",
             "Those of them that were mended with other replicas' records."),
     DAMAGED_PARTITIONS(
-            "weir_scrub_damaged_partitions",
+            "weir_scrub_corrupt_partitions",
             "gauge",
             "Partitions whose copy here is known to be damaged now, and not mended yet."),
     METADATA_OFFSET("weir_metadata_image_offset", "gauge", "Metadata offset of the node's image."),
@@ -198,7 +195,7 @@ public enum NodeMetric {
             "weir_quorum_committed_index", "gauge", "Last committed index of the metadata log."),
     QUORUM_APPLIED("weir_quorum_applied_index", "gauge", "Last applied index of the metadata log."),
     CONTROLLER_ACTIVE(
-            "weir_controller_active_controllers",
+            "weir_controller_active",
             "gauge",
             "1 where this node is the active controller, else 0."),
     CLUSTER_HEALTH(
@@ -222,29 +219,29 @@ public enum NodeMetric {
             "gauge",
             "How many more voters can fail before the metadata quorum loses its majority."),
     CLUSTER_LEADERLESS(
-            "weir_cluster_leaderless_partitions",
+            "weir_cluster_offline_partitions",
             "gauge",
             "Partitions of the whole cluster that have no leader."),
     CLUSTER_BELOW_MINIMUM(
-            "weir_cluster_below_minimum_partitions",
+            "weir_cluster_under_min_isr_partitions",
             "gauge",
             "Partitions that are led and take no writes with acks=all: fewer replicas are in sync"
                     + " than `min.insync.replicas` asks for."),
     CLUSTER_OUT_OF_SYNC(
-            "weir_cluster_out_of_sync_partitions",
+            "weir_cluster_under_replicated_partitions",
             "gauge",
             "Partitions without a leader, or with a replica that is not in sync."),
     CLUSTER_ABSENT(
-            "weir_cluster_absent_nodes",
+            "weir_cluster_fenced_nodes",
             "gauge",
             "Nodes that the cluster knows and does not hear."),
     GROUP_BEHIND(
-            "weir_group_behind_seconds",
+            "weir_group_max_lag_seconds",
             "gauge",
             "Age of the oldest unread record of the consumer group that is furthest behind,"
                     + " without abandoned groups. `weir explain cluster` names the group."),
     GROUPS_FALLING_BEHIND(
-            "weir_group_falling_behind_groups",
+            "weir_groups_falling_behind",
             "gauge",
             "Consumer groups, without abandoned ones, whose lag grew in the last minute."),
     STORAGE_FREE(
@@ -253,7 +250,7 @@ public enum NodeMetric {
             "Free room of the data directory that has the least, compared with its size. NaN if no"
                     + " file system responds."),
     STORAGE_SIZE("weir_storage_size_bytes", "gauge", "Size of the file system of that directory."),
-    NODE_READY("weir_node_ready_nodes", "gauge", "1 while the node serves, else 0."),
+    NODE_READY("weir_node_ready", "gauge", "1 while the node serves, else 0."),
 
     GC_OVERLOADED(
             "weir_node_gc_overloaded",
@@ -266,8 +263,8 @@ public enum NodeMetric {
             "counter",
             "Log lines that were dropped because standard error was blocked, too slow or failing."),
 
-    CLOCK_DOUBTED(
-            "weir_node_doubted_clocks",
+    CLOCK_UNRELIABLE(
+            "weir_node_clock_unreliable",
             "gauge",
             "1 while this node's clock cannot be right: it removes nothing for its age, and leads"
                     + " nothing that others can (docs/operations.md, Clocks).");

@@ -47,7 +47,7 @@ public final class NodeMetrics implements RequestMeters, LinkMeters, AutoCloseab
         Duration.ofSeconds(3)
     };
 
-    private static final List<String> KAFKA_CAUSES = List.of("request", "silent", "defect");
+    private static final List<String> KAFKA_CAUSES = List.of("request", "idle", "internal_error");
     private static final List<String> STREAM_APIS = List.of("produce", "fetch", "group", "watch");
 
     private final PrometheusMeterRegistry registry =

@@ -41,7 +41,7 @@ public final class StatusCodes {
                     DELETION_NOT_CONFIRMED,
                     NODE_UNREACHABLE,
                     NOT_LEADER,
-                    FENCED_EPOCH,
+                    FENCED_LEADER_EPOCH,
                     OUT_OF_ORDER_SEQUENCE,
                     UNKNOWN_PRODUCER_ID,
                     PRODUCER_FENCED,

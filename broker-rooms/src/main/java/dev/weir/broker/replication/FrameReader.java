@@ -141,7 +141,9 @@ final class FrameReader {
 
     private boolean isBody(int field) {
         int last =
-                from == From.FOLLOWER ? ToLeader.ACK_FIELD_NUMBER : ToFollower.REFUSED_FIELD_NUMBER;
+                from == From.FOLLOWER
+                        ? ToLeader.ACK_FIELD_NUMBER
+                        : ToFollower.REJECTED_FIELD_NUMBER;
         return field >= ToLeader.OPEN_SESSION_FIELD_NUMBER && field <= last;
     }
 
@@ -203,7 +205,7 @@ final class FrameReader {
                             numbers[Ack.APPENDED_END_FIELD_NUMBER],
                             numbers[Ack.DURABLE_END_FIELD_NUMBER],
                             numbers[Ack.HIGH_WATERMARK_FIELD_NUMBER],
-                            numbers[Ack.READERS_WAIT_FIELD_NUMBER] != 0);
+                            numbers[Ack.READERS_WAITING_FIELD_NUMBER] != 0);
             default -> throw noBody();
         };
     }
@@ -234,7 +236,7 @@ final class FrameReader {
                                     : PushedBatches.NONE,
                             numbers[Push.HIGH_WATERMARK_FIELD_NUMBER],
                             numbers[Push.LOG_START_FIELD_NUMBER]);
-            case ToFollower.REFUSED_FIELD_NUMBER -> new ReplicaMessage.Refused(id, leaderEpoch);
+            case ToFollower.REJECTED_FIELD_NUMBER -> new ReplicaMessage.Refused(id, leaderEpoch);
             default -> throw noBody();
         };
     }

@@ -144,7 +144,7 @@ final class FrameWriter {
             case ReplicaMessage.Diverged _ -> ToFollower.DIVERGED_FIELD_NUMBER;
             case ReplicaMessage.Reset _ -> ToFollower.RESET_FIELD_NUMBER;
             case ReplicaMessage.Push _ -> ToFollower.PUSH_FIELD_NUMBER;
-            case ReplicaMessage.Refused _ -> ToFollower.REFUSED_FIELD_NUMBER;
+            case ReplicaMessage.Refused _ -> ToFollower.REJECTED_FIELD_NUMBER;
         };
     }
 
@@ -163,7 +163,7 @@ final class FrameWriter {
                     int64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd())
                             + int64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd())
                             + int64(Ack.HIGH_WATERMARK_FIELD_NUMBER, ack.highWatermark())
-                            + int32(Ack.READERS_WAIT_FIELD_NUMBER, ack.readersWait() ? 1 : 0);
+                            + int32(Ack.READERS_WAITING_FIELD_NUMBER, ack.readersWait() ? 1 : 0);
             case ReplicaMessage.Diverged diverged ->
                     int32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1)
                             + int64(Diverged.END_OFFSET_FIELD_NUMBER, diverged.endOffset());
@@ -199,7 +199,7 @@ final class FrameWriter {
                 out.writeInt64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd());
                 out.writeInt64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd());
                 out.writeInt64(Ack.HIGH_WATERMARK_FIELD_NUMBER, ack.highWatermark());
-                out.writeBool(Ack.READERS_WAIT_FIELD_NUMBER, ack.readersWait());
+                out.writeBool(Ack.READERS_WAITING_FIELD_NUMBER, ack.readersWait());
             }
             case ReplicaMessage.Diverged diverged -> {
                 out.writeInt32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1);

@@ -17,7 +17,7 @@ public final class LeaderRefusals {
     private static final Set<ErrorReason> OF_THE_LEADER =
             EnumSet.of(
                     ErrorReason.NOT_LEADER,
-                    ErrorReason.FENCED_EPOCH,
+                    ErrorReason.FENCED_LEADER_EPOCH,
                     ErrorReason.NO_LEADER,
                     ErrorReason.HIGH_WATERMARK_NOT_READY,
                     ErrorReason.NOT_COORDINATOR,

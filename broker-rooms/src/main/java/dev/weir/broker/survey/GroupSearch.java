@@ -35,7 +35,7 @@ public final class GroupSearch {
         /// By the age of the oldest unread record; groups without members at the end.
         BEHIND,
         NAME,
-        UNREAD;
+        LAG;
 
         private Comparator<Row> comparator() {
             return switch (this) {
@@ -44,7 +44,7 @@ public final class GroupSearch {
                                 .thenComparingLong(row -> row.lag.behindMs())
                                 .thenComparingLong(row -> row.lag.unread());
                 case NAME -> Comparator.comparing(row -> row.lag.summary().group());
-                case UNREAD -> Comparator.comparingLong(row -> row.lag.unread());
+                case LAG -> Comparator.comparingLong(row -> row.lag.unread());
             };
         }
     }
@@ -69,7 +69,7 @@ public final class GroupSearch {
             Survey survey,
             Function<String, Trend> trends,
             Predicate<String> maySee) {
-        var part = SearchText.lowerCase("name_part", question.namePart);
+        var part = SearchText.lowerCase("name_contains", question.namePart);
         var found = new ArrayList<Row>();
         var ofKind = new EnumMap<Kind, Integer>(Kind.class);
         for (var lag : survey.groups().values()) {

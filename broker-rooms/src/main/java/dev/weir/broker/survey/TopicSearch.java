@@ -27,8 +27,8 @@ public final class TopicSearch {
     /// Which topics.
     public enum Kind {
         ALL,
-        NOT_WELL,
-        NO_READER,
+        UNHEALTHY,
+        NO_CONSUMERS,
         IDLE
     }
 
@@ -86,7 +86,7 @@ public final class TopicSearch {
     /// @param maySee whether the caller may know of a topic
     public static Answer run(
             Question question, ClusterImage image, Survey survey, Predicate<String> maySee) {
-        var part = SearchText.lowerCase("name_part", question.namePart);
+        var part = SearchText.lowerCase("name_contains", question.namePart);
         var found = new ArrayList<Row>();
         var ofKind = new EnumMap<Kind, Integer>(Kind.class);
         int inAll = 0;
@@ -121,8 +121,8 @@ public final class TopicSearch {
     private static boolean is(Kind kind, Row row, long nowMs) {
         return switch (kind) {
             case ALL -> true;
-            case NOT_WELL -> row.notInSync > 0;
-            case NO_READER -> row.groups == 0;
+            case UNHEALTHY -> row.notInSync > 0;
+            case NO_CONSUMERS -> row.groups == 0;
             case IDLE ->
                     row.lastWriteMs.isPresent() && nowMs - row.lastWriteMs.getAsLong() > IDLE_MS;
         };

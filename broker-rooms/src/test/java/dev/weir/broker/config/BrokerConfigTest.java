@@ -268,7 +268,7 @@ class BrokerConfigTest {
                                 "node.id", "1",
                                 "data.dir", "d",
                                 "quorum.voters", "1@127.0.0.1:1",
-                                "log.levels", "dev.weir=debug, org.apache.ratis=off"));
+                                "logging.levels", "dev.weir=debug, org.apache.ratis=off"));
 
         assertThat(config.get(BrokerConfigKey.LOG_LEVELS))
                 .isEqualTo(Map.of("dev.weir", LogLevel.DEBUG, "org.apache.ratis", LogLevel.OFF));

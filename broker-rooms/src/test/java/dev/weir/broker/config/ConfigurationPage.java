@@ -39,6 +39,17 @@ final class ConfigurationPage {
         page.append(
                 """
 
+                ## Former names
+
+                A key under its former name is still read, with a warning. Setting it under both names is an error. The
+                [changelog](../CHANGELOG.md#renamed-public-names) lists the names.
+
+                `message.max.bytes` used to limit gRPC messages. If a file sets it and not `grpc.max.message.bytes`, the node logs a warning and:
+
+                - reads it as `grpc.max.message.bytes` if the file also has `batch.max.bytes`, or if the value is above 32 MiB;
+                - otherwise reads it as the batch limit, and raises the gRPC limit to the same value if it is above 4 MiB. Like every topic default in a
+                  file, it does not change the limit of an existing cluster; health reports `TOPIC_DEFAULTS_DIFFER` if the two differ.
+
                 ## The environment
 
                 Read by the program, not by the file:
@@ -47,7 +58,7 @@ final class ConfigurationPage {
                 |---|---|---|
                 | `WEIR_HEAP` | `512m` for `server`, `256m` for each of several nodes of `dev`, 128m to 512m for other commands | The JVM's heap, as in `-Xmx`. Shares of memory, such as `in.flight.memory.percent`, are shares of it. |
                 | `WEIR_JVM_OPTS` | - | More options for the JVM, behind the usual ones; for the nodes of `dev` too. Sizes of the heap in it, such as `-Xmx1g` or `-XX:MaxRAMPercentage=50`, take the place of `WEIR_HEAP`. |
-                | `WEIR_LOG_LEVEL` | nothing is logged | How much a command other than `server` logs to standard error: the words of `log.level`. |
+                | `WEIR_LOG_LEVEL` | nothing is logged | How much a command other than `server` logs to standard error: the words of `logging.level`. |
                 | `WEIR_DEBUG` | - | Set to anything: an error line is followed by its stack trace. |
                 | `WEIR_BOOTSTRAP` | `127.0.0.1:9400` | What commands take for `--bootstrap` when it is not given. |
                 | `WEIR_CACHE_DIR` | `/usr/local/lib/weir` if there is one, else `$XDG_CACHE_HOME/weir`, else `~/.cache/weir` | Where the one-file program unpacks itself, once a version: 240 MB. If it cannot, it says so and takes a directory below `TMPDIR`, else `/tmp`. `./weir` keeps it in `broker-node/target`. |

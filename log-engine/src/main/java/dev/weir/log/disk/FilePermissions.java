@@ -55,7 +55,7 @@ public final class FilePermissions {
             return "permission denied: %s belongs to %s, who may not read or write it: run 'chmod u+rwX %s' and start again"
                     .formatted(path, user, path);
         }
-        return "permission denied: %s belongs to %s, and this process runs as %s: run 'chown -R %s' on data.dir, metadata.dir and log.dirs, and start again"
+        return "permission denied: %s belongs to %s, and this process runs as %s: run 'chown -R %s' on data.dir, metadata.dir and data.extra.dirs, and start again"
                 .formatted(path, owner, user, user);
     }
 

@@ -13,12 +13,12 @@ public final class AuthorCodec {
         return dev.weir.metadata.v1.Author.newBuilder()
                 .setPrincipal(author.principal())
                 .setHost(author.host())
-                .setDoor(author.door())
+                .setProtocol(author.door())
                 .build();
     }
 
     /// The author that a message stands for.
     public static Author decode(dev.weir.metadata.v1.Author author) {
-        return new Author(author.getPrincipal(), author.getHost(), author.getDoor());
+        return new Author(author.getPrincipal(), author.getHost(), author.getProtocol());
     }
 }

@@ -24,8 +24,8 @@ import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.metadata.v1.BrokerNamed;
-import dev.weir.metadata.v1.DirectoryNamed;
+import dev.weir.metadata.v1.BrokerRef;
+import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.Envelope;
 
 /// One record to its envelope (type, version, body) and back.
@@ -107,14 +107,14 @@ public final class MetadataRecordCodec {
             case DirectoryFailed(var nodeId, var directoryId) ->
                     envelope(
                             RecordType.DIRECTORY_FAILED,
-                            DirectoryNamed.newBuilder()
+                            DirectoryRef.newBuilder()
                                     .setNodeId(nodeId)
                                     .setDirectoryId(bytes(directoryId))
                                     .build());
             case DirectoryRestored(var nodeId, var directoryId) ->
                     envelope(
                             RecordType.DIRECTORY_RESTORED,
-                            DirectoryNamed.newBuilder()
+                            DirectoryRef.newBuilder()
                                     .setNodeId(nodeId)
                                     .setDirectoryId(bytes(directoryId))
                                     .build());
@@ -147,8 +147,8 @@ public final class MetadataRecordCodec {
                 .build();
     }
 
-    private static BrokerNamed named(int nodeId, long registrationNumber) {
-        return BrokerNamed.newBuilder()
+    private static BrokerRef named(int nodeId, long registrationNumber) {
+        return BrokerRef.newBuilder()
                 .setNodeId(nodeId)
                 .setRegistrationNumber(registrationNumber)
                 .build();

@@ -15,7 +15,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.metadata.record.RecordsDeleted;
-import dev.weir.metadata.v1.Membership;
+import dev.weir.metadata.v1.LeaderAndIsr;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -133,7 +133,7 @@ public final class ProtoValues {
                         .setPartition(created.partition())
                         .addAllReplicas(state.replicas())
                         .setDirectories(bytes(state.directories()))
-                        .setMembership(
+                        .setLeaderAndIsr(
                                 proto(
                                         PartitionChanged.to(
                                                 created.topicId(), created.partition(), state),
@@ -174,12 +174,12 @@ public final class ProtoValues {
         return dev.weir.metadata.v1.PartitionChanged.newBuilder()
                 .setTopicId(bytes(changed.topicId()))
                 .setPartition(changed.partition())
-                .setMembership(proto(changed, changed.leader()))
+                .setLeaderAndIsr(proto(changed, changed.leader()))
                 .build();
     }
 
-    private static Membership proto(PartitionChanged changed, OptionalInt leader) {
-        return Membership.newBuilder()
+    private static LeaderAndIsr proto(PartitionChanged changed, OptionalInt leader) {
+        return LeaderAndIsr.newBuilder()
                 .setLeader(leader.orElse(0))
                 .setLeaderEpoch(changed.leaderEpoch())
                 .setPartitionEpoch(changed.partitionEpoch())
@@ -193,7 +193,8 @@ public final class ProtoValues {
 
     /// A partition as it begins.
     public static PartitionCreated record(dev.weir.metadata.v1.PartitionCreated created) {
-        var change = record(created.getTopicId(), created.getPartition(), created.getMembership());
+        var change =
+                record(created.getTopicId(), created.getPartition(), created.getLeaderAndIsr());
         return new PartitionCreated(
                 change.topicId(),
                 change.partition(),
@@ -212,10 +213,11 @@ public final class ProtoValues {
     }
 
     static PartitionChanged record(dev.weir.metadata.v1.PartitionChanged changed) {
-        return record(changed.getTopicId(), changed.getPartition(), changed.getMembership());
+        return record(changed.getTopicId(), changed.getPartition(), changed.getLeaderAndIsr());
     }
 
-    private static PartitionChanged record(ByteString topicId, int partition, Membership members) {
+    private static PartitionChanged record(
+            ByteString topicId, int partition, LeaderAndIsr members) {
         return new PartitionChanged(
                 id(topicId),
                 partition,

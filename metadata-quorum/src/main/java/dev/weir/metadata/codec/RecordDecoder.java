@@ -24,8 +24,8 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.metadata.v1.BrokerNamed;
-import dev.weir.metadata.v1.DirectoryNamed;
+import dev.weir.metadata.v1.BrokerRef;
+import dev.weir.metadata.v1.DirectoryRef;
 
 /// Bodies of known types to records.
 final class RecordDecoder {
@@ -72,13 +72,13 @@ final class RecordDecoder {
                         ProtoValues.record(
                                 parse(dev.weir.metadata.v1.BrokerRegistered.parser(), body));
                 case BROKER_FENCED, BROKER_UNFENCED, BROKER_SHUTDOWN_STARTED, BROKER_REMOVED ->
-                        brokerNamed(type, parse(BrokerNamed.parser(), body));
+                        brokerNamed(type, parse(BrokerRef.parser(), body));
                 case DIRECTORY_FAILED -> {
-                    var proto = parse(DirectoryNamed.parser(), body);
+                    var proto = parse(DirectoryRef.parser(), body);
                     yield new DirectoryFailed(proto.getNodeId(), id(proto.getDirectoryId()));
                 }
                 case DIRECTORY_RESTORED -> {
-                    var proto = parse(DirectoryNamed.parser(), body);
+                    var proto = parse(DirectoryRef.parser(), body);
                     yield new DirectoryRestored(proto.getNodeId(), id(proto.getDirectoryId()));
                 }
                 case PRODUCER_IDS_ALLOCATED -> {
@@ -103,7 +103,7 @@ final class RecordDecoder {
                 id(proto.getDirectoryId()));
     }
 
-    private static MetadataRecord brokerNamed(RecordType type, BrokerNamed proto) {
+    private static MetadataRecord brokerNamed(RecordType type, BrokerRef proto) {
         var nodeId = proto.getNodeId();
         var number = proto.getRegistrationNumber();
         return switch (type) {

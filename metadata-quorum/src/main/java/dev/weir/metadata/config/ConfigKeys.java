@@ -242,7 +242,7 @@ public final class ConfigKeys {
                     false,
                     Set.of(ConfigKey.Level.TOPIC, ConfigKey.Level.BROKER, ConfigKey.Level.CLUSTER),
                     "Largest record batch, all of its bytes, as it is sent. A node's file says"
-                            + " `batch.max.bytes`.");
+                            + " `message.max.bytes`.");
 
     /// Bounds how long the committed offsets of an empty group are kept.
     public static final ConfigKey OFFSETS_RETENTION_MS =

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /// All data directories of a node. The main one, `data.dir`, has to be there; of the further ones,
-/// `log.dirs`, each is opened, fails and is recovered by itself.
+/// `data.extra.dirs`, each is opened, fails and is recovered by itself.
 ///
 /// **Threading:** as [DataDirectory].
 public final class DataDirectories implements AutoCloseable {

@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Opens the directories of `log.dirs`. Whatever is wrong with one of them, the node has the
+/// Opens the directories of `data.extra.dirs`. Whatever is wrong with one of them, the node has the
 /// others.
 ///
 /// One that is new is formatted. One that the node had is not: an empty one is a disk that is not
@@ -145,7 +145,7 @@ final class FurtherDirectories {
     private String absence(Path path) {
         return open.stream().anyMatch(one -> one.path().equals(path))
                 ? path + " has another directory's disk now"
-                : path + " is not in log.dirs";
+                : path + " is not in data.extra.dirs";
     }
 
     private Optional<UUID> ownIdentity(Path path) {

@@ -90,8 +90,8 @@ public abstract sealed class StorageException extends RuntimeException {
                     file
                             + " is damaged at '"
                             + line
-                            + "': delete it once all disks of log.dirs are mounted: those that are"
-                            + " not there then are given up");
+                            + "': delete it once all disks of data.extra.dirs are mounted: those"
+                            + " that are not there then are given up");
         }
     }
 
@@ -105,7 +105,7 @@ public abstract sealed class StorageException extends RuntimeException {
                     path
                             + " is a copy of "
                             + original
-                            + ": empty one of them, or take it out of log.dirs");
+                            + ": empty one of them, or take it out of data.extra.dirs");
         }
     }
 

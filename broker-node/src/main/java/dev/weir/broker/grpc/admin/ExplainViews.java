@@ -2,7 +2,6 @@
 package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.Compression;
-import dev.weir.api.v1.DecidingConfig;
 import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainPartitionResponse;
@@ -11,6 +10,7 @@ import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.HealthStatus;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.QuorumMargin;
+import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.Severity;
 import dev.weir.api.v1.StoredBatch;
 import dev.weir.broker.explain.core.Finding;
@@ -121,7 +121,7 @@ record ExplainViews(int nodeId) {
                                         case DEGRADED -> Severity.SEVERITY_DEGRADED;
                                     })
                             .setCode(finding.code().name())
-                            .setNeedsPerson(finding.needsPerson())
+                            .setActionRequired(finding.needsPerson())
                             .setTitle(finding.title())
                             .setDetail(finding.detail())
                             .setCommand(finding.command());
@@ -182,7 +182,7 @@ record ExplainViews(int nodeId) {
                         .setCommand(finding.command());
         for (var setting : finding.settings()) {
             view.addConfigs(
-                    DecidingConfig.newBuilder()
+                    RelevantConfig.newBuilder()
                             .setName(setting.name())
                             .setValue(setting.value())
                             .setSource(ConfigViews.source(setting.source())));
@@ -208,7 +208,7 @@ record ExplainViews(int nodeId) {
                         .setNodeId(replica.nodeId())
                         .setAwaited(replica.isAwaited())
                         .setHasSession(replica.hasSession())
-                        .setBehindMs(replica.behindMs());
+                        .setLagMs(replica.behindMs());
         replica.appendedOffset().ifPresent(view::setLogEndOffset);
         replica.durableOffset().ifPresent(view::setDurableEndOffset);
         return view.build();

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ControllerActivation;
 import dev.weir.api.v1.MetadataImage;
-import dev.weir.api.v1.NearerReplica;
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.ScopedConfig;
 import dev.weir.api.v1.TopicListing;
 import dev.weir.broker.net.TopicRefs;
@@ -129,8 +129,8 @@ public final class ImageViews {
                 .build();
     }
 
-    public static NearerReplica nearer(BrokerState broker) {
-        return NearerReplica.newBuilder()
+    public static PreferredReadReplica nearer(BrokerState broker) {
+        return PreferredReadReplica.newBuilder()
                 .setNodeId(broker.nodeId())
                 .setAddress(address(broker))
                 .build();

@@ -16,7 +16,7 @@ import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.ListTopicsResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.api.v1.NodeAnswer;
+import dev.weir.api.v1.NodeInfo;
 import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
@@ -161,7 +161,7 @@ public final class MetadataService extends MetadataServiceGrpc.MetadataServiceIm
     }
 
     private static DescribeReplicasResponse replicas(ReplicaUsages.Answer said) {
-        var response = DescribeReplicasResponse.newBuilder().addAllSilentNodes(said.silent());
+        var response = DescribeReplicasResponse.newBuilder().addAllUnresponsiveNodes(said.silent());
         for (var replica : said.replicas()) {
             var usage =
                     ReplicaUsage.newBuilder()
@@ -212,7 +212,7 @@ public final class MetadataService extends MetadataServiceGrpc.MetadataServiceIm
                                     request.getMinMetadataOffset())
                             .thenCompose(
                                     image ->
-                                            request.getAskNodes()
+                                            request.getIncludeNodeInfo()
                                                     ? inquiry.ask(caller.principal())
                                                             .thenApply(said -> cluster(image, said))
                                                     : CompletableFuture.completedStage(
@@ -230,14 +230,14 @@ public final class MetadataService extends MetadataServiceGrpc.MetadataServiceIm
                     broker.getNodeId() == identity.nodeId() ? own : said.get(broker.getNodeId());
             if (answer != null) {
                 var info = answer.info();
-                broker.setAnswer(
-                        NodeAnswer.newBuilder()
+                broker.setInfo(
+                        NodeInfo.newBuilder()
                                 .setVersion(info.getVersion())
                                 .setCommit(info.getCommit())
                                 .setClockAheadMs(
                                         (info.getTimeMs() - answer.atMs())
                                                 - (own.info().getTimeMs() - own.atMs()))
-                                .setClockDoubt(info.getClockDoubt()));
+                                .setClockWarning(info.getClockWarning()));
             }
         }
         return response.build();

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
-import dev.weir.api.v1.NearerReplica;
+import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.error.ApiError;
@@ -323,12 +323,12 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     }
 
     /// Leaves it to a replica that is nearer to the reader.
-    private void leave(FetchSubscription subscription, NearerReplica replica) {
+    private void leave(FetchSubscription subscription, PreferredReadReplica replica) {
         remove(subscription);
         send(
                 FetchResponse.newBuilder()
                         .setSubscriptionId(subscription.id())
-                        .setNearerReplica(replica)
+                        .setPreferredReadReplica(replica)
                         .build());
     }
 

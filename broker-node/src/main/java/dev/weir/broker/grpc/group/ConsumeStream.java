@@ -101,7 +101,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
         this.call = call;
         this.wishes = wishes;
         this.memory = streams.largeBatches().lease(this::revokeMemory);
-        this.held = new HeldBatches(wishes.config().reader().skipDamaged());
+        this.held = new HeldBatches(wishes.config().reader().skipCorrupt());
     }
 
     @Override

@@ -40,8 +40,8 @@ record ConsumeWishes(ConsumerConfig config, int recordsMax, int deliveriesMax) {
                         .instanceId(start.getInstanceId())
                         .clientId(start.getClientId())
                         .reader(new ReaderConfig(CREDIT_BYTES, CREDIT_BYTES));
-        if (start.getSkipDamaged()) {
-            config.skipDamaged();
+        if (start.getSkipCorrupt()) {
+            config.skipCorrupt();
         }
         if (!wanted.getTopicPattern().isEmpty()) {
             config.topicPattern(wanted.getTopicPattern());

@@ -3,10 +3,10 @@ package dev.weir.broker.grpc.group;
 
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
-import dev.weir.api.v1.CommitAnswer;
+import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.JoinResponse;
-import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.MemberJoin;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -56,7 +56,7 @@ public final class GroupMessages {
     /// What a stream says about its member.
     ///
     /// @throws ApiException `INVALID_REQUEST`
-    static GroupEvent.Joined joined(long stream, Membership membership) {
+    static GroupEvent.Joined joined(long stream, MemberJoin membership) {
         int timeoutMs = membership.getRebalanceTimeoutMs();
         if (timeoutMs < 0 || timeoutMs > REBALANCE_TIMEOUT_MS_MAX) {
             throw new ApiException(
@@ -74,7 +74,7 @@ public final class GroupMessages {
                 timeoutMs == 0 ? REBALANCE_TIMEOUT_MS : timeoutMs);
     }
 
-    private static Optional<UUID> process(Membership membership) {
+    private static Optional<UUID> process(MemberJoin membership) {
         var process = membership.getProcess();
         if (process.isEmpty()) {
             return Optional.empty();
@@ -122,7 +122,7 @@ public final class GroupMessages {
                             .setTopic(given.topic())
                             .setTopicId(TopicRefs.bytes(given.partition().topicId()))
                             .setPartition(given.partition().partition())
-                            .setYoungerThanGroup(given.isYounger());
+                            .setCreatedAfterSubscription(given.isYounger());
             given.committedOffset().ifPresent(partition::setCommittedOffset);
             assignment.addPartitions(partition);
         }
@@ -131,7 +131,7 @@ public final class GroupMessages {
 
     /// @param image names the topics
     static JoinResponse response(GroupEffect.CommitAnswered answered, ClusterImage image) {
-        var answer = CommitAnswer.newBuilder().setRequestId(answered.requestId());
+        var answer = CommitResult.newBuilder().setRequestId(answered.requestId());
         if (!answered.refused().isEmpty()) {
             var names =
                     answered.refused().stream()
@@ -152,7 +152,7 @@ public final class GroupMessages {
                                             answered.refused().size()
                                                     + " offsets were not committed: the partitions"
                                                     + " are no longer the member's")
-                                    .with("refused_partitions", names)));
+                                    .with("rejected_partitions", names)));
         }
         return JoinResponse.newBuilder().setCommitted(answer).build();
     }

@@ -34,7 +34,7 @@ final class HeldBatches implements AutoCloseable {
     /// @param nextOffset what to commit when they are processed
     record Handout(TopicPartition partition, List<StoredRecord> records, long nextOffset) {}
 
-    private final boolean skipDamaged;
+    private final boolean skipCorrupt;
     private final ArrayDeque<FetchedBatch> waiting = new ArrayDeque<>();
 
     /// The first of them, opened; `null`: it is not.
@@ -42,9 +42,9 @@ final class HeldBatches implements AutoCloseable {
 
     private long skippedBatches;
 
-    /// @param skipDamaged whether the caller does without batches that cannot be decoded
-    HeldBatches(boolean skipDamaged) {
-        this.skipDamaged = skipDamaged;
+    /// @param skipCorrupt whether the caller does without batches that cannot be decoded
+    HeldBatches(boolean skipCorrupt) {
+        this.skipCorrupt = skipCorrupt;
     }
 
     boolean isEmpty() {
@@ -95,7 +95,7 @@ final class HeldBatches implements AutoCloseable {
                     batch.take();
                 }
             } catch (RecordFormatException e) {
-                if (!skipDamaged) {
+                if (!skipCorrupt) {
                     stopAt(nextOffset);
                     close();
                     if (records.isEmpty()) {

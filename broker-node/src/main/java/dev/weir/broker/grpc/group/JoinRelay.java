@@ -4,7 +4,7 @@ package dev.weir.broker.grpc.group;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
-import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.MemberJoin;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
@@ -171,7 +171,7 @@ final class JoinRelay implements StreamObserver<JoinRequest>, OpenStreams.Stream
 
     /// A wrong name is an error at once, but only if nothing would be read: a topic that is still
     /// to come, or that was deleted while the group reads it, keeps no member from the others.
-    private void requireTopics(Membership join) {
+    private void requireTopics(MemberJoin join) {
         ApiException unknown = null;
         boolean isToRead =
                 !join.getMemberId().isEmpty()

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.survey;
 
-import dev.weir.api.internal.v1.ListTimesRequest;
-import dev.weir.api.internal.v1.ListTimesResponse;
-import dev.weir.api.internal.v1.NodeSurveyServiceGrpc;
+import dev.weir.api.internal.v1.ListTimestampsRequest;
+import dev.weir.api.internal.v1.ListTimestampsResponse;
+import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
 import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
@@ -30,7 +30,7 @@ public record NodeReporters(NodeInquiry inquiry) implements Reporters {
                         nodeId,
                         Principal.ANONYMOUS,
                         (node, answer) ->
-                                NodeSurveyServiceGrpc.newStub(node)
+                                NodeStatusServiceGrpc.newStub(node)
                                         .report(ReportRequest.getDefaultInstance(), answer),
                         (ReportResponse response) -> ReportMessages.read(response))
                 .thenApply(report -> report.filter(each -> each.nodeId() == nodeId));
@@ -42,7 +42,7 @@ public record NodeReporters(NodeInquiry inquiry) implements Reporters {
                         nodeId,
                         Principal.ANONYMOUS,
                         (node, answer) ->
-                                NodeSurveyServiceGrpc.newStub(node)
+                                NodeStatusServiceGrpc.newStub(node)
                                         .ping(PingRequest.getDefaultInstance(), answer),
                         (PingResponse response) -> response)
                 .thenApply(
@@ -54,15 +54,16 @@ public record NodeReporters(NodeInquiry inquiry) implements Reporters {
     @Override
     public CompletableFuture<Map<Place, Long>> times(int nodeId, Collection<Place> places) {
         var asked = List.copyOf(places);
-        var request = ListTimesRequest.newBuilder();
-        asked.forEach(place -> request.addPlaces(ReportMessages.write(place)));
+        var request = ListTimestampsRequest.newBuilder();
+        asked.forEach(place -> request.addLocations(ReportMessages.write(place)));
         return inquiry.ask(
                         nodeId,
                         Principal.ANONYMOUS,
                         (node, answer) ->
-                                NodeSurveyServiceGrpc.newStub(node)
-                                        .listTimes(request.build(), answer),
-                        (ListTimesResponse response) -> times(asked, response.getTimesMsList()))
+                                NodeStatusServiceGrpc.newStub(node)
+                                        .listTimestamps(request.build(), answer),
+                        (ListTimestampsResponse response) ->
+                                times(asked, response.getTimestampsMsList()))
                 .thenApply(found -> found.orElse(Map.of()));
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.survey;
 
-import dev.weir.api.internal.v1.ListTimesRequest;
-import dev.weir.api.internal.v1.ListTimesResponse;
-import dev.weir.api.internal.v1.NodeSurveyServiceGrpc;
+import dev.weir.api.internal.v1.ListTimestampsRequest;
+import dev.weir.api.internal.v1.ListTimestampsResponse;
+import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
 import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
@@ -15,8 +15,8 @@ import dev.weir.broker.survey.core.Survey;
 
 import io.grpc.stub.StreamObserver;
 
-/// `weir.internal.v1.NodeSurveyService`.
-public final class NodeSurveyService extends NodeSurveyServiceGrpc.NodeSurveyServiceImplBase {
+/// `weir.internal.v1.NodeStatusService`.
+public final class NodeSurveyService extends NodeStatusServiceGrpc.NodeStatusServiceImplBase {
 
     private final int nodeId;
     private final MetadataSource metadata;
@@ -47,22 +47,23 @@ public final class NodeSurveyService extends NodeSurveyServiceGrpc.NodeSurveySer
     }
 
     @Override
-    public void listTimes(ListTimesRequest request, StreamObserver<ListTimesResponse> answer) {
+    public void listTimestamps(
+            ListTimestampsRequest request, StreamObserver<ListTimestampsResponse> answer) {
         calls.answer(
                 answer,
                 _ -> {
                     var places =
-                            request.getPlacesList().stream()
+                            request.getLocationsList().stream()
                                     .limit(Survey.PLACES_MAX)
                                     .map(ReportMessages::read)
                                     .toList();
                     return surveys.ownTimes(places)
                             .thenApply(
                                     times -> {
-                                        var response = ListTimesResponse.newBuilder();
+                                        var response = ListTimestampsResponse.newBuilder();
                                         places.forEach(
                                                 place ->
-                                                        response.addTimesMs(
+                                                        response.addTimestampsMs(
                                                                 times.getOrDefault(place, 0L)));
                                         return response.build();
                                     });

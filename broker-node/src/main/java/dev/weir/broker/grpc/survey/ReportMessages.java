@@ -2,8 +2,8 @@
 package dev.weir.broker.grpc.survey;
 
 import dev.weir.api.internal.v1.CoordinatedGroup;
-import dev.weir.api.internal.v1.GroupPlace;
-import dev.weir.api.internal.v1.RecordPlace;
+import dev.weir.api.internal.v1.GroupPosition;
+import dev.weir.api.internal.v1.RecordLocation;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.api.v1.DirectoryDescription;
 import dev.weir.api.v1.TrafficSample;
@@ -36,13 +36,13 @@ final class ReportMessages {
                         .setDiagnostics(DiagnosticsMessages.write(report.diagnostics()))
                         .setVersion(machine.version())
                         .setStartedMs(machine.startedMs())
-                        .setClockDoubt(machine.clockDoubt())
+                        .setClockWarning(machine.clockDoubt())
                         .setGcOverloaded(machine.isGcOverloaded());
         machine.directories().forEach(each -> message.addDirectories(directory(each)));
         machine.traffic().forEach(each -> message.addTraffic(traffic(each)));
         for (var led : report.partitions()) {
             var partition =
-                    dev.weir.api.internal.v1.LedPartition.newBuilder()
+                    dev.weir.api.internal.v1.LeaderPartition.newBuilder()
                             .setTopicId(TopicRefs.bytes(led.id().topicId()))
                             .setPartition(led.id().partition())
                             .setSizeBytes(led.sizeBytes())
@@ -82,7 +82,7 @@ final class ReportMessages {
         all.addAll(group.offsets().keySet());
         for (var id : all) {
             var place =
-                    GroupPlace.newBuilder()
+                    GroupPosition.newBuilder()
                             .setTopicId(TopicRefs.bytes(id.topicId()))
                             .setPartition(id.partition())
                             .setOwner(group.owners().getOrDefault(id, ""))
@@ -92,7 +92,7 @@ final class ReportMessages {
                 place.setCommittedOffset(committed.offset())
                         .setCommittedAtMs(committed.committedAtMs());
             }
-            message.addPlaces(place);
+            message.addPositions(place);
         }
         return message.build();
     }
@@ -103,7 +103,7 @@ final class ReportMessages {
                 new Machine(
                         message.getVersion(),
                         message.getStartedMs(),
-                        message.getClockDoubt(),
+                        message.getClockWarning(),
                         message.getGcOverloaded(),
                         message.getDirectoriesList().stream()
                                 .map(
@@ -127,7 +127,7 @@ final class ReportMessages {
                 !message.getIncomplete());
     }
 
-    private static LedPartition partition(dev.weir.api.internal.v1.LedPartition message) {
+    private static LedPartition partition(dev.weir.api.internal.v1.LeaderPartition message) {
         return new LedPartition(
                 new TopicIdPartition(TopicRefs.id(message.getTopicId()), message.getPartition()),
                 message.getSizeBytes(),
@@ -143,7 +143,7 @@ final class ReportMessages {
         var offsets = new HashMap<TopicIdPartition, CommittedOffset>();
         var owners = new HashMap<TopicIdPartition, String>();
         var subscribed = new TreeSet<TopicIdPartition>();
-        for (var place : message.getPlacesList()) {
+        for (var place : message.getPositionsList()) {
             var id = new TopicIdPartition(TopicRefs.id(place.getTopicId()), place.getPartition());
             if (place.hasCommittedOffset()) {
                 offsets.put(
@@ -167,15 +167,15 @@ final class ReportMessages {
                 message.getIdleSinceMs());
     }
 
-    static RecordPlace write(Place place) {
-        return RecordPlace.newBuilder()
+    static RecordLocation write(Place place) {
+        return RecordLocation.newBuilder()
                 .setTopicId(TopicRefs.bytes(place.partition().topicId()))
                 .setPartition(place.partition().partition())
                 .setOffset(place.offset())
                 .build();
     }
 
-    static Place read(RecordPlace place) {
+    static Place read(RecordLocation place) {
         return new Place(
                 new TopicIdPartition(TopicRefs.id(place.getTopicId()), place.getPartition()),
                 place.getOffset());

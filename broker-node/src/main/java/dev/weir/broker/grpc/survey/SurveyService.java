@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.survey;
 
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.DescribeGroupProgressRequest;
 import dev.weir.api.v1.DescribeGroupProgressResponse;
 import dev.weir.api.v1.DescribeNodesRequest;
@@ -11,7 +12,6 @@ import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsRequest;
 import dev.weir.api.v1.SearchTopicsResponse;
-import dev.weir.api.v1.SurveyServiceGrpc;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
@@ -31,8 +31,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// `weir.v1.SurveyService`.
-public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase {
+/// `weir.v1.ClusterStatusService`.
+public final class SurveyService extends ClusterStatusServiceGrpc.ClusterStatusServiceImplBase {
 
     private static final int ROWS = 100;
     private static final int CHANGES = 50;
@@ -66,8 +66,8 @@ public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase
                 caller -> {
                     var question =
                             new TopicSearch.Question(
-                                    request.getNamePart(),
-                                    of(TopicSearch.Kind.values(), request.getKindValue(), "kind"),
+                                    request.getNameContains(),
+                                    of(TopicSearch.Kind.values(), request.getFilterValue(), "kind"),
                                     of(
                                             TopicSearch.Order.values(),
                                             request.getOrderValue(),
@@ -87,8 +87,8 @@ public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase
                 caller -> {
                     var question =
                             new GroupSearch.Question(
-                                    request.getNamePart(),
-                                    of(GroupSearch.Kind.values(), request.getKindValue(), "kind"),
+                                    request.getNameContains(),
+                                    of(GroupSearch.Kind.values(), request.getFilterValue(), "kind"),
                                     of(
                                             GroupSearch.Order.values(),
                                             request.getOrderValue(),
@@ -124,7 +124,7 @@ public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase
                                             : Long.MAX_VALUE,
                                     max(request.getMax(), CHANGES),
                                     request.getText(),
-                                    request.getPeopleOnly(),
+                                    request.getUserInitiatedOnly(),
                                     request.hasUntilMs() ? request.getUntilMs() : Long.MAX_VALUE);
                     return room.changes(question, caller)
                             .thenCompose(
@@ -157,7 +157,8 @@ public final class SurveyService extends SurveyServiceGrpc.SurveyServiceImplBase
                         voters.next(),
                         caller.principal(),
                         (node, observer) ->
-                                SurveyServiceGrpc.newStub(node).listChanges(request, observer),
+                                ClusterStatusServiceGrpc.newStub(node)
+                                        .listChanges(request, observer),
                         (ListChangesResponse response) -> response)
                 .thenCompose(
                         (Optional<ListChangesResponse> found) ->

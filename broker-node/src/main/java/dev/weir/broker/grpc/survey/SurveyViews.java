@@ -5,10 +5,10 @@ import dev.weir.api.v1.ChangeAuthor;
 import dev.weir.api.v1.DescribeGroupProgressResponse;
 import dev.weir.api.v1.DescribeNodesResponse;
 import dev.weir.api.v1.GroupRow;
+import dev.weir.api.v1.HistoryEntry;
 import dev.weir.api.v1.ListChangesResponse;
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.api.v1.PartitionProgress;
-import dev.weir.api.v1.PastChange;
 import dev.weir.api.v1.ProgressSample;
 import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsResponse;
@@ -45,9 +45,9 @@ final class SurveyViews {
                         .setVoter(node.isVoter())
                         .setLeaderships(node.leaderships())
                         .setReplicas(node.replicas())
-                        .setMayStop(node.stop().mayStop())
+                        .setSafeToStop(node.stop().mayStop())
                         .setStopReason(node.stop().why());
-        node.awaySinceMs().ifPresent(view::setAwaySinceMs);
+        node.awaySinceMs().ifPresent(view::setFencedSinceMs);
         node.machine()
                 .ifPresent(
                         machine -> {
@@ -67,11 +67,12 @@ final class SurveyViews {
         var response =
                 SearchTopicsResponse.newBuilder()
                         .setMatches(answer.matches())
-                        .setTopicsInAll(answer.inAll())
-                        .setPartitionsInAll(answer.partitionsInAll())
-                        .setBytesInAll(answer.bytesInAll());
+                        .setTotalTopics(answer.inAll())
+                        .setTotalPartitions(answer.partitionsInAll())
+                        .setTotalBytes(answer.bytesInAll());
         for (var kind : TopicSearch.Kind.values()) {
-            response.putOfKind(response.getOfKindCount(), answer.ofKind().getOrDefault(kind, 0));
+            response.putCountsByFilter(
+                    response.getCountsByFilterCount(), answer.ofKind().getOrDefault(kind, 0));
         }
         for (var row : answer.rows()) {
             var view =
@@ -79,8 +80,8 @@ final class SurveyViews {
                             .setName(row.name())
                             .setPartitions(row.partitions())
                             .setReplicationFactor(row.replicationFactor())
-                            .setLeaderless(row.leaderless())
-                            .setNotInSync(row.notInSync())
+                            .setOfflinePartitions(row.leaderless())
+                            .setUnderReplicatedPartitions(row.notInSync())
                             .setBytesPerSecond(row.bytesPerSecond())
                             .setGroups(row.groups());
             row.sizeBytes().ifPresent(view::setSizeBytes);
@@ -93,7 +94,8 @@ final class SurveyViews {
     static SearchGroupsResponse groups(GroupSearch.Answer answer) {
         var response = SearchGroupsResponse.newBuilder().setMatches(answer.matches());
         for (var kind : GroupSearch.Kind.values()) {
-            response.putOfKind(response.getOfKindCount(), answer.ofKind().getOrDefault(kind, 0));
+            response.putCountsByFilter(
+                    response.getCountsByFilterCount(), answer.ofKind().getOrDefault(kind, 0));
         }
         answer.rows().forEach(row -> response.addGroups(group(row)));
         return response.build();
@@ -107,9 +109,9 @@ final class SurveyViews {
                         .setState(GroupViews.state(lag.summary().state()))
                         .setMembers(lag.summary().members())
                         .addAllTopics(row.topics())
-                        .setUnread(lag.unread())
+                        .setLag(lag.unread())
                         .setUnknownLagPartitions(lag.unknownLagPartitions())
-                        .setBehindMs(lag.behindMs())
+                        .setLagMs(lag.behindMs())
                         .setFallingBehind(row.trend().isFallingBehind());
         lag.lastCommitMs().ifPresent(view::setLastCommitMs);
         row.trend().samples().forEach(sample -> view.addTrend(sample.unread()));
@@ -129,9 +131,9 @@ final class SurveyViews {
                             .setTopic(topic.get())
                             .setPartition(partition.id().partition())
                             .setOwner(partition.owner())
-                            .setBehindMs(partition.behindMs());
+                            .setLagMs(partition.behindMs());
             partition.committed().ifPresent(view::setCommittedOffset);
-            partition.unread().ifPresent(view::setUnread);
+            partition.unread().ifPresent(view::setLag);
             response.addPartitions(view);
         }
         Trend.Sample before = null;
@@ -146,11 +148,11 @@ final class SurveyViews {
         long ms = Math.max(1, sample.atMs() - before.atMs());
         return ProgressSample.newBuilder()
                 .setAtMs(sample.atMs())
-                .setUnread(sample.unread())
-                .setBehindMs(sample.behindMs())
-                .setHandledPerSecond(
+                .setLag(sample.unread())
+                .setLagMs(sample.behindMs())
+                .setConsumedPerSecond(
                         perSecond(sample.handledOffsets(), before.handledOffsets(), ms))
-                .setArrivedPerSecond(
+                .setProducedPerSecond(
                         perSecond(sample.arrivedOffsets(), before.arrivedOffsets(), ms))
                 .build();
     }
@@ -164,7 +166,7 @@ final class SurveyViews {
         var response = ListChangesResponse.newBuilder().setEarliestOffset(changes.earliestOffset());
         for (var change : changes.changes()) {
             var view =
-                    PastChange.newBuilder()
+                    HistoryEntry.newBuilder()
                             .setMetadataOffset(change.offset())
                             .setTimeMs(change.timeMs())
                             .setText(change.words().text())
@@ -178,7 +180,7 @@ final class SurveyViews {
                                             ChangeAuthor.newBuilder()
                                                     .setPrincipal(author.principal())
                                                     .setHost(author.host())
-                                                    .setDoor(author.door())));
+                                                    .setProtocol(author.door())));
             response.addChanges(view);
         }
         return response.build();

@@ -32,7 +32,7 @@ final class BrokerNames {
                     of("advertised.listeners", ConfigType.LIST, "advertised.address"),
                     of("log.dir", ConfigType.STRING, "data.dir"),
                     of("log.dirs", ConfigType.LIST, "data.dir"),
-                    of("max.connections", ConfigType.INT, "connections.max"),
+                    of("max.connections", ConfigType.INT, "max.connections"),
                     of(
                             "auto.create.topics.enable",
                             ConfigType.BOOLEAN,

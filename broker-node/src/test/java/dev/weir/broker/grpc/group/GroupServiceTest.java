@@ -22,7 +22,7 @@ import dev.weir.api.v1.GroupPartition;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.GroupState;
 import dev.weir.api.v1.ListGroupsRequest;
-import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.MemberJoin;
 import dev.weir.api.v1.NewRecord;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
@@ -144,7 +144,7 @@ class GroupServiceTest {
             assertThat(ExplainTest.codes(explained.getFindingsList()))
                     .containsExactly(
                             FindingCode.FINDING_CODE_GROUP_LAG,
-                            FindingCode.FINDING_CODE_GROUP_MEMBERS_STAND_BY);
+                            FindingCode.FINDING_CODE_GROUP_MEMBERS_STANDBY);
             assertThat(explained.getFindings(0).getRecords()).isEqualTo(1);
             assertThat(explained.getGroup().getPartitions(0).getLag()).isEqualTo(1);
             assertThat(explained.getNodeId())
@@ -236,7 +236,7 @@ class GroupServiceTest {
                 ErrorReason.ACL_DENIED);
     }
 
-    private static ErrorReason joining(Membership.Builder membership) {
+    private static ErrorReason joining(MemberJoin.Builder membership) {
         return new TestMember(cluster.channel(1), membership.build()).awaitError();
     }
 

@@ -52,7 +52,7 @@ class ProduceStreamTest {
                         directory,
                         Map.of(
                                 "produce.credit.bytes", "" + CREDIT,
-                                "batch.max.bytes", "" + 128 * 1024));
+                                "message.max.bytes", "" + 128 * 1024));
         client = new ApiClient(node.channel());
     }
 

@@ -56,7 +56,7 @@ public final class GroupFindings {
     public static List<Finding> silent(String topic, int partition, String why) {
         return List.of(
                 Finding.of(
-                                FindingCode.GROUP_COORDINATOR_SILENT,
+                                FindingCode.GROUP_COORDINATOR_UNRESPONSIVE,
                                 List.of(),
                                 "the group's coordinator does not tell: "
                                         + why

@@ -107,7 +107,7 @@ final class GroupProgress {
     private Finding ofSilent() {
         silent.sort(Comparator.comparing(Place::name));
         return Finding.of(
-                        FindingCode.GROUP_PARTITIONS_SILENT,
+                        FindingCode.GROUP_PARTITIONS_UNAVAILABLE,
                         List.of(),
                         "nobody says what can be read of "
                                 + Words.some(silent.stream().map(Place::name).toList())
@@ -138,7 +138,7 @@ final class GroupProgress {
     private Finding ofUnowned() {
         var finding =
                 Finding.of(
-                                FindingCode.GROUP_LAG_WITHOUT_READER,
+                                FindingCode.GROUP_LAG_WITHOUT_CONSUMER,
                                 List.of(),
                                 unread(unowned) + "; no member has " + themOf(unowned))
                         .measuring(Measure.RECORDS, sum(unowned));

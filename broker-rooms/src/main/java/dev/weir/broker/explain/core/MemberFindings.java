@@ -27,7 +27,7 @@ final class MemberFindings {
                         facts,
                         away,
                         Finding.of(
-                                        FindingCode.GROUP_MEMBERS_AWAY,
+                                        FindingCode.GROUP_MEMBERS_DISCONNECTED,
                                         List.of(),
                                         names(away)
                                                 + (away.size() == 1 ? " has" : " have")
@@ -59,7 +59,7 @@ final class MemberFindings {
                         facts,
                         holding,
                         Finding.of(
-                                        FindingCode.GROUP_PARTITIONS_HELD,
+                                        FindingCode.GROUP_PARTITIONS_REVOKING,
                                         List.of(),
                                         Words.some(held)
                                                 + (held.size() == 1 ? " is" : " are")
@@ -115,7 +115,7 @@ final class MemberFindings {
         }
         return Optional.of(
                 Finding.of(
-                                FindingCode.GROUP_MEMBERS_STAND_BY,
+                                FindingCode.GROUP_MEMBERS_STANDBY,
                                 List.of(),
                                 names(idle)
                                         + (idle.size() == 1 ? " has" : " have")

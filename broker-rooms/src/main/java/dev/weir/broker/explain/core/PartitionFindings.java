@@ -95,7 +95,7 @@ public final class PartitionFindings {
 
     private static Finding silent(int leader, String address, String why) {
         return Finding.of(
-                        FindingCode.LEADER_SILENT,
+                        FindingCode.LEADER_UNRESPONSIVE,
                         List.of(leader),
                         "node " + leader + " leads by the metadata, but does not tell: " + why)
                 .advising(
@@ -109,7 +109,7 @@ public final class PartitionFindings {
 
     private static Finding clockDoubted(int leader, String doubt) {
         return Finding.of(
-                        FindingCode.CLOCK_DOUBTED,
+                        FindingCode.CLOCK_UNRELIABLE,
                         List.of(leader),
                         "node " + leader + ", which leads, keeps what is old: " + doubt)
                 .advising("set the clocks right, by NTP for example; this shows them all")
@@ -160,14 +160,14 @@ public final class PartitionFindings {
         var what = "some records on the disk of node " + leader + ", which leads, are damaged; ";
         return facts.state().isr().size() > 1
                 ? Finding.of(
-                                FindingCode.RECORD_DAMAGED,
+                                FindingCode.RECORD_CORRUPT,
                                 List.of(leader),
                                 what
                                         + "readers get them from another replica, and with its copy"
                                         + " they are mended")
                         .advising("look at that disk: it may be failing")
                 : Finding.of(
-                                FindingCode.RECORD_DAMAGED,
+                                FindingCode.RECORD_CORRUPT,
                                 List.of(leader),
                                 what
                                         + "no other replica is in sync to mend them, and who reads"

@@ -190,7 +190,7 @@ public final class RecordFindings {
 
     private static Finding noRecords(String at, long next) {
         return Finding.of(
-                        FindingCode.RECORD_DAMAGED,
+                        FindingCode.RECORD_CORRUPT,
                         List.of(),
                         "the batch with "
                                 + at
@@ -204,7 +204,7 @@ public final class RecordFindings {
         int leader = facts.state().leader().orElseThrow();
         boolean isOnlyCopy = facts.state().isr().size() == 1;
         return Finding.of(
-                        FindingCode.RECORD_DAMAGED,
+                        FindingCode.RECORD_CORRUPT,
                         List.of(leader),
                         "what node "
                                 + leader

@@ -81,7 +81,7 @@ class GroupFindingsTest {
         var finding =
                 GroupFindings.silent("__consumer_offsets", 7, "it does not answer").getFirst();
 
-        assertThat(finding.code()).isEqualTo(FindingCode.GROUP_COORDINATOR_SILENT);
+        assertThat(finding.code()).isEqualTo(FindingCode.GROUP_COORDINATOR_UNRESPONSIVE);
         assertThat(finding.command()).isEqualTo("weir explain partition __consumer_offsets 7");
     }
 
@@ -103,7 +103,7 @@ class GroupFindingsTest {
         groups.on(new GroupEvent.Disconnected(member));
         groups.nowMs += 4_000;
 
-        assertThat(only().code()).isEqualTo(FindingCode.GROUP_MEMBERS_AWAY);
+        assertThat(only().code()).isEqualTo(FindingCode.GROUP_MEMBERS_DISCONNECTED);
         assertThat(only().cause()).contains("till-3", "2 partitions wait for 6.0 s");
         assertThat(only().measures()).containsEntry(Measure.DURATION_MS, 6_000L);
     }
@@ -114,7 +114,7 @@ class GroupFindingsTest {
         groups.join("t");
         groups.nowMs += 1_000;
 
-        assertThat(only().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_HELD);
+        assertThat(only().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_REVOKING);
         assertThat(only().cause())
                 .startsWith("t-1 is on the way to other members")
                 .contains("until member test (m1) says", "within 4.0 s is removed");
@@ -137,7 +137,7 @@ class GroupFindingsTest {
         }
 
         assertThat(codes())
-                .containsExactly(FindingCode.GROUP_HEALTHY, FindingCode.GROUP_MEMBERS_STAND_BY);
+                .containsExactly(FindingCode.GROUP_HEALTHY, FindingCode.GROUP_MEMBERS_STANDBY);
         assertThat(findings().getLast().cause()).contains("3 members share 2 partitions");
     }
 
@@ -146,7 +146,7 @@ class GroupFindingsTest {
         groups.join("t");
         bounds.remove(partition("t", 1));
 
-        assertThat(only().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_SILENT);
+        assertThat(only().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_UNAVAILABLE);
         assertThat(only().command()).isEqualTo("weir explain partition t 1");
     }
 
@@ -169,7 +169,7 @@ class GroupFindingsTest {
         has("t", 0, 0, 12);
 
         assertThat(codes())
-                .containsExactly(FindingCode.GROUP_EMPTY, FindingCode.GROUP_LAG_WITHOUT_READER);
+                .containsExactly(FindingCode.GROUP_EMPTY, FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
         assertThat(findings().getLast().cause()).contains("12 records are unread in t-0 (12)");
     }
 
@@ -183,7 +183,7 @@ class GroupFindingsTest {
         groups.join("u");
         has("t", 0, 0, 12);
 
-        assertThat(only().code()).isEqualTo(FindingCode.GROUP_LAG_WITHOUT_READER);
+        assertThat(only().code()).isEqualTo(FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
         assertThat(only().advice()).startsWith("no member subscribes");
     }
 

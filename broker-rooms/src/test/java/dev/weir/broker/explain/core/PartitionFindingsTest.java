@@ -46,7 +46,7 @@ class PartitionFindingsTest {
     void aLeaderWhoseClockIsDoubtedKeepsWhatIsOldAndIsNamed() {
         scene.clockDoubt = "clocks are far apart: node 2's is 30 days ahead";
 
-        assertThat(only().code()).isEqualTo(FindingCode.CLOCK_DOUBTED);
+        assertThat(only().code()).isEqualTo(FindingCode.CLOCK_UNRELIABLE);
         assertThat(only().nodes()).containsExactly(1);
         assertThat(only().cause()).contains("node 1", "node 2's is 30 days ahead");
     }
@@ -138,7 +138,7 @@ class PartitionFindingsTest {
     void aLeaderThatDoesNotAnswerIsNamedWithTheReason() {
         scene.silence = Optional.of("it does not answer");
 
-        assertThat(only().code()).isEqualTo(FindingCode.LEADER_SILENT);
+        assertThat(only().code()).isEqualTo(FindingCode.LEADER_UNRESPONSIVE);
         assertThat(only().nodes()).containsExactly(1);
         assertThat(only().cause()).endsWith("it does not answer");
     }
@@ -191,7 +191,7 @@ class PartitionFindingsTest {
     void damageIsNamedAndWhetherOthersCanMendIt() {
         scene.isDamaged = true;
 
-        assertThat(only().code()).isEqualTo(FindingCode.RECORD_DAMAGED);
+        assertThat(only().code()).isEqualTo(FindingCode.RECORD_CORRUPT);
         assertThat(only().cause()).contains("another replica");
 
         scene.isr = List.of(1);

@@ -145,7 +145,7 @@ class RecordFindingsTest {
     void aDamagedBatchNamesTheNodeThatHasIt() {
         var finding = only(95, new OffsetContent.Damaged());
 
-        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_DAMAGED);
+        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_CORRUPT);
         assertThat(finding.nodes()).containsExactly(1);
     }
 

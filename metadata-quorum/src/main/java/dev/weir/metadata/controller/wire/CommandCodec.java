@@ -30,14 +30,14 @@ import dev.weir.metadata.v1.BrokerProcess;
 import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.ConfirmFsync;
 import dev.weir.metadata.v1.DeleteRecords;
-import dev.weir.metadata.v1.DirectoryNamed;
+import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.ElectLeaders;
 import dev.weir.metadata.v1.FaultyReplica;
 import dev.weir.metadata.v1.LogEnd;
 import dev.weir.metadata.v1.RegisterBroker;
 import dev.weir.metadata.v1.ReportFailedDirectory;
 import dev.weir.metadata.v1.ReportFaultyReplicas;
-import dev.weir.metadata.v1.ReportLackingLeader;
+import dev.weir.metadata.v1.ReportIncompleteLeader;
 import dev.weir.metadata.v1.ReportLogEnds;
 
 import java.util.Optional;
@@ -90,7 +90,7 @@ public final class CommandCodec {
             case ControllerCommand.AlterTopic c -> message.setAlterTopic(TopicCommands.alter(c));
             case ControllerCommand.AlterConfigs c ->
                     message.setAlterConfigs(TopicCommands.configs(c));
-            case ControllerCommand.AskRegistration(var node) -> message.setAskRegistration(node);
+            case ControllerCommand.AskRegistration(var node) -> message.setQueryRegistration(node);
             case ControllerCommand.RegisterBroker c -> message.setRegisterBroker(register(c));
             case ControllerCommand.UnregisterBroker(var node) -> message.setUnregisterBroker(node);
             case ControllerCommand.StartShutdown(var node, var incarnation) ->
@@ -100,7 +100,7 @@ public final class CommandCodec {
             case ControllerCommand.AlterPartition c -> message.setAlterPartition(isr(c));
             case ControllerCommand.ConfirmFsync c -> message.setConfirmFsync(fsync(c));
             case ControllerCommand.ReportLackingLeader c ->
-                    message.setReportLackingLeader(lacking(c));
+                    message.setReportIncompleteLeader(lacking(c));
             case ControllerCommand.ReportLogEnds c -> message.setReportLogEnds(ends(c));
             case ControllerCommand.ReportFaultyReplicas c ->
                     message.setReportFaultyReplicas(faults(c));
@@ -121,7 +121,7 @@ public final class CommandCodec {
             case ControllerCommand.AddVoter(var voter) -> message.setAddVoter(proto(voter));
             case ControllerCommand.RemoveVoter(var node, var directory) ->
                     message.setRemoveVoter(
-                            DirectoryNamed.newBuilder()
+                            DirectoryRef.newBuilder()
                                     .setNodeId(node)
                                     .setDirectoryId(bytes(directory)));
         };
@@ -135,8 +135,8 @@ public final class CommandCodec {
                             TopicCommands.topic(message.getDeleteTopic()));
             case ALTER_TOPIC -> TopicCommands.alter(message.getAlterTopic());
             case ALTER_CONFIGS -> TopicCommands.configs(message.getAlterConfigs());
-            case ASK_REGISTRATION ->
-                    new ControllerCommand.AskRegistration(node(message.getAskRegistration()));
+            case QUERY_REGISTRATION ->
+                    new ControllerCommand.AskRegistration(node(message.getQueryRegistration()));
             case REGISTER_BROKER -> register(message.getRegisterBroker());
             case UNREGISTER_BROKER ->
                     new ControllerCommand.UnregisterBroker(node(message.getUnregisterBroker()));
@@ -150,7 +150,7 @@ public final class CommandCodec {
                             incarnation(message.getAllocateProducerIds()));
             case ALTER_PARTITION -> isr(message.getAlterPartition());
             case CONFIRM_FSYNC -> fsync(message.getConfirmFsync());
-            case REPORT_LACKING_LEADER -> lacking(message.getReportLackingLeader());
+            case REPORT_INCOMPLETE_LEADER -> lacking(message.getReportIncompleteLeader());
             case REPORT_LOG_ENDS -> ends(message.getReportLogEnds());
             case REPORT_FAULTY_REPLICAS -> faults(message.getReportFaultyReplicas());
             case ELECT_LEADERS ->
@@ -283,15 +283,15 @@ public final class CommandCodec {
                 new TreeSet<>(message.getCoveredList()));
     }
 
-    private static ReportLackingLeader lacking(ControllerCommand.ReportLackingLeader command) {
-        return ReportLackingLeader.newBuilder()
+    private static ReportIncompleteLeader lacking(ControllerCommand.ReportLackingLeader command) {
+        return ReportIncompleteLeader.newBuilder()
                 .setPartition(proto(command.partition()))
                 .setBroker(process(command.nodeId(), command.incarnation()))
                 .setLeaderEpoch(command.leaderEpoch())
                 .build();
     }
 
-    private static ControllerCommand lacking(ReportLackingLeader message) {
+    private static ControllerCommand lacking(ReportIncompleteLeader message) {
         return new ControllerCommand.ReportLackingLeader(
                 partition(message.getPartition()),
                 nodeId(message.getBroker()),

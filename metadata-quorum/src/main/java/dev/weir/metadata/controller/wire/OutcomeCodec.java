@@ -19,13 +19,13 @@ import dev.weir.metadata.controller.core.Refusal;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.v1.Committed;
+import dev.weir.metadata.v1.CreateTopicResult;
+import dev.weir.metadata.v1.DeleteTopicResult;
 import dev.weir.metadata.v1.NotController;
 import dev.weir.metadata.v1.Outcome;
 import dev.weir.metadata.v1.ProducerIdsAllocated;
 import dev.weir.metadata.v1.QuorumVoters;
-import dev.weir.metadata.v1.Refused;
-import dev.weir.metadata.v1.TopicGone;
-import dev.weir.metadata.v1.TopicMade;
+import dev.weir.metadata.v1.Rejected;
 import dev.weir.metadata.v1.TopicPartitions;
 
 import java.util.Arrays;
@@ -63,8 +63,8 @@ public final class OutcomeCodec {
             case CommandOutcome.Committed(var result, var offset) ->
                     message.setCommitted(message(result).setMetadataOffset(offset));
             case CommandOutcome.Refused(var refusal, var offset) ->
-                    message.setRefused(
-                            Refused.newBuilder()
+                    message.setRejected(
+                            Rejected.newBuilder()
                                     .setCode(refusal.code().name())
                                     .setMessage(refusal.message())
                                     .setMetadataOffset(offset));
@@ -85,8 +85,8 @@ public final class OutcomeCodec {
                         result(committed),
                         natural(committed.getMetadataOffset(), "metadata offset"));
             }
-            case REFUSED -> {
-                var refused = message.getRefused();
+            case REJECTED -> {
+                var refused = message.getRejected();
                 yield new CommandOutcome.Refused(
                         new Refusal(code(refused.getCode()), refused.getMessage()),
                         natural(refused.getMetadataOffset(), "metadata offset"));
@@ -116,10 +116,12 @@ public final class OutcomeCodec {
         var message = Committed.newBuilder();
         return switch (result) {
             case CommandResult.Done _ -> message.setDone(true);
-            case CommandResult.TopicMade made -> message.setTopicMade(made(made));
+            case CommandResult.TopicMade made -> message.setTopicCreated(made(made));
             case CommandResult.TopicGone(var topicId, var name) ->
-                    message.setTopicGone(
-                            TopicGone.newBuilder().setTopicId(bytes(topicId)).setName(name));
+                    message.setTopicDeleted(
+                            DeleteTopicResult.newBuilder()
+                                    .setTopicId(bytes(topicId))
+                                    .setName(name));
             case CommandResult.CurrentRegistration(var number, var failed) ->
                     message.setCurrentRegistration(number)
                             .addAllFailedDirectoryIds(
@@ -132,11 +134,11 @@ public final class OutcomeCodec {
                                     .setFirstProducerId(first)
                                     .setCount(count));
             case CommandResult.PartitionNow(var state) ->
-                    message.setPartitionNow(proto(new PartitionCreated(UNNAMED, 0, state)));
+                    message.setPartitionState(proto(new PartitionCreated(UNNAMED, 0, state)));
             case CommandResult.Elected(var changed) -> message.setElected(named(changed));
             case CommandResult.Deleted(var partitions) -> message.setDeleted(named(partitions));
             case CommandResult.VotersNow(var voters) ->
-                    message.setVotersNow(
+                    message.setCurrentVoters(
                             QuorumVoters.newBuilder()
                                     .addAllVoters(
                                             voters.stream().map(ProtoValues::proto).toList()));
@@ -146,11 +148,11 @@ public final class OutcomeCodec {
     private static CommandResult result(Committed message) {
         return switch (message.getResultCase()) {
             case DONE -> new CommandResult.Done();
-            case TOPIC_MADE -> made(message.getTopicMade());
-            case TOPIC_GONE ->
+            case TOPIC_CREATED -> made(message.getTopicCreated());
+            case TOPIC_DELETED ->
                     new CommandResult.TopicGone(
-                            id(message.getTopicGone().getTopicId()),
-                            message.getTopicGone().getName());
+                            id(message.getTopicDeleted().getTopicId()),
+                            message.getTopicDeleted().getName());
             case CURRENT_REGISTRATION ->
                     new CommandResult.CurrentRegistration(
                             message.getCurrentRegistration(),
@@ -164,23 +166,24 @@ public final class OutcomeCodec {
                     new CommandResult.ProducerIds(
                             natural(message.getProducerIds().getFirstProducerId(), "producer id"),
                             natural(message.getProducerIds().getCount(), "count"));
-            case PARTITION_NOW -> new CommandResult.PartitionNow(state(message.getPartitionNow()));
+            case PARTITION_STATE ->
+                    new CommandResult.PartitionNow(state(message.getPartitionState()));
             case ELECTED ->
                     new CommandResult.Elected(partitions(message.getElected().getPartitionsList()));
             case DELETED ->
                     new CommandResult.Deleted(partitions(message.getDeleted().getPartitionsList()));
-            case VOTERS_NOW ->
+            case CURRENT_VOTERS ->
                     new CommandResult.VotersNow(
-                            message.getVotersNow().getVotersList().stream()
+                            message.getCurrentVoters().getVotersList().stream()
                                     .map(ProtoValues::voter)
                                     .toList());
             case RESULT_NOT_SET -> throw new IllegalArgumentException("no result");
         };
     }
 
-    private static TopicMade made(CommandResult.TopicMade made) {
+    private static CreateTopicResult made(CommandResult.TopicMade made) {
         var message =
-                TopicMade.newBuilder()
+                CreateTopicResult.newBuilder()
                         .setTopicId(bytes(made.topicId()))
                         .setName(made.name())
                         .setFirstPartition(made.firstPartition());
@@ -191,7 +194,7 @@ public final class OutcomeCodec {
         return message.build();
     }
 
-    private static CommandResult made(TopicMade message) {
+    private static CommandResult made(CreateTopicResult message) {
         return new CommandResult.TopicMade(
                 id(message.getTopicId()),
                 message.getName(),

@@ -16,8 +16,8 @@ import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.CreateTopic;
 import dev.weir.metadata.v1.ElectLeaders;
 import dev.weir.metadata.v1.Outcome;
-import dev.weir.metadata.v1.Refused;
 import dev.weir.metadata.v1.RegisterBroker;
+import dev.weir.metadata.v1.Rejected;
 
 import org.junit.jupiter.api.Test;
 
@@ -78,7 +78,7 @@ class CodecTest {
         for (var bad :
                 List.of(
                         Command.newBuilder(),
-                        Command.newBuilder().setAskRegistration(0),
+                        Command.newBuilder().setQueryRegistration(0),
                         Command.newBuilder().setStartShutdown(shortId),
                         Command.newBuilder().setElectLeaders(otherKind),
                         Command.newBuilder().setRegisterBroker(RegisterBroker.newBuilder()))) {
@@ -110,8 +110,8 @@ class CodecTest {
 
     @Test
     void aRefusalForAReasonThatOnlyANewerControllerKnowsIsStillARefusal() {
-        var refused = Refused.newBuilder().setCode("TOO_LATE_AT_NIGHT").setMessage("sleep first");
-        var bytes = Outcome.newBuilder().setRefused(refused).build().toByteString();
+        var refused = Rejected.newBuilder().setCode("TOO_LATE_AT_NIGHT").setMessage("sleep first");
+        var bytes = Outcome.newBuilder().setRejected(refused).build().toByteString();
 
         assertThat(OutcomeCodec.decode(bytes))
                 .isEqualTo(
