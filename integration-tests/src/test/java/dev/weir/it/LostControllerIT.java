@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.Test;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Map;
 
 /// A controller whose process ends is followed at once: its broken connection is the sign.
 class LostControllerIT {
@@ -23,22 +23,8 @@ class LostControllerIT {
 
     private static final Duration WAIT = Duration.ofSeconds(40);
 
-    /// A single Raft election can fail: the vote can split, and the first candidate's log can be
-    /// the shorter one. The next election is then left to the timer.
-    private static final int ATTEMPTS = 3;
-
     @Test
     void anotherOneIsActiveBeforeAnyTimerEnds(@TempDir Path directory) throws IOException {
-        boolean isElected = false;
-        for (int attempt = 1; attempt <= ATTEMPTS && !isElected; attempt++) {
-            isElected = killController(Files.createDirectory(directory.resolve("run" + attempt)));
-        }
-
-        assertThat(isElected).as("a new controller in one of %d attempts", ATTEMPTS).isTrue();
-    }
-
-    /// Checks that a follower starts an election, and returns whether that election succeeds.
-    private static boolean killController(Path directory) throws IOException {
         try (var cluster = Cluster.start(directory, 3);
                 var client = cluster.connect()) {
             // Given followers that would wait for long. They join a leader: a first election with
@@ -46,25 +32,31 @@ class LostControllerIT {
             int lost = restartFollowersWithLongTimer(cluster, client);
 
             try (var _ = Load.startInBackground(cluster, client)) {
-                long before = earlyElections(cluster);
-                long deadlineNs = System.nanoTime() + WAIT.toNanos();
                 cluster.node(lost).kill();
 
-                Await.until("an election", WAIT, () -> earlyElections(cluster) > before);
-                Await.until(
-                        "the end of the election",
-                        () ->
-                                System.nanoTime() - deadlineNs > 0
-                                        || hasOtherController(client, lost));
-                if (System.nanoTime() - deadlineNs > 0) {
-                    System.out.println(
-                            "The first election failed: "
-                                    + cluster.nodes().stream().map(ClusterNode::logText).toList());
-                    return false;
-                }
+                Await.until("a new controller", WAIT, () -> hasOtherController(client, lost));
                 cluster.awaitServing(client);
-                return true;
             }
+        }
+    }
+
+    @Test
+    void retriesFailedElectionBeforeTimerExpires(@TempDir Path directory) throws IOException {
+        try (var cluster = Cluster.start(directory, 3);
+                var client = cluster.connect()) {
+            int lost = restartFollowersWithLongTimer(cluster, client);
+            // This voter misses entries, so it cannot win an election after its restart.
+            var lagging = cluster.node(lost % 3 + 1);
+            lagging.terminate();
+            client.admin().createTopic(new NewTopic("missed", 1, 1, Map.of()), false);
+            long before = earlyElections(cluster);
+
+            // The first election fails, because only one voter is running.
+            cluster.node(lost).kill();
+            Await.until("an election", WAIT, () -> earlyElections(cluster) > before);
+            lagging.start();
+
+            Await.until("a new controller", WAIT, () -> hasOtherController(client, lost));
         }
     }
 

@@ -8,80 +8,103 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 
-/// Takes the end of a leader's process as a sign, as brokers are fenced by it too: when the
-/// leader's connection breaks and nothing listens at its address any more, one follower stands for
-/// election without waiting for its timer. So the timer can be long enough for a busy machine.
+/// Starts an election without waiting for the election timer when the leader's process has exited:
+/// its connection broke and its port refuses new ones. This lets the timer be long enough for a
+/// busy machine. A leader that hangs or is partitioned is left to the timer.
 ///
-/// Any follower may stand at any time: Raft's safety does not rest on when. A leader that is silent
-/// or cut off is left to the timer.
+/// The remaining voters become candidates one after another, in the order of their names, so that
+/// they do not split the vote. An election can still fail, for example if the candidate lacks the
+/// leader's last entry, so they repeat this until there is a leader or one election timeout has
+/// passed. Raft's safety does not depend on when an election starts.
 ///
-/// **Threading:** [#linkBroken] comes from the transport's threads and only starts another one.
+/// Thread-safe. [#linkBroken] does not block.
 final class LostLeader {
 
     private static final Logger LOG = LoggerFactory.getLogger(LostLeader.class);
 
-    /// Time that a follower gives the one before it, so that they do not split the vote. The others
-    /// need not stand at all unless the first one is lost too, and a busy machine lets it notice
-    /// late: 0.4 s have been seen.
-    private static final long TURN_MS = 750;
+    /// The time between two candidates. On a busy machine a voter has noticed the broken connection
+    /// 0.4 s late.
+    private static final long CANDIDATE_INTERVAL_MS = 750;
 
     private final RatisMetadataLog log;
     private final BrokerProbe probe;
-    private final AtomicBoolean isLooking = new AtomicBoolean();
 
-    /// @param probe blocks as long as it takes to be sure
+    /// The leaders that are being probed or replaced.
+    private final Set<RaftPeerId> suspected = ConcurrentHashMap.newKeySet();
+
+    /// @param probe may block until its result is certain
     LostLeader(RatisMetadataLog log, BrokerProbe probe) {
         this.log = log;
         this.probe = probe;
     }
 
-    /// A connection on which `from` sent its entries is gone.
+    /// Handles the loss of a connection on which `from` sent log entries.
     void linkBroken(RaftPeerId from) {
-        if (log.follows(from) && isLooking.compareAndSet(false, true)) {
-            var _ = Thread.ofVirtual().name("weir-lost-leader").start(() -> look(from));
+        long term = log.term();
+        if (log.follows(from) && suspected.add(from)) {
+            var _ = Thread.ofVirtual().name("weir-lost-leader").start(() -> check(from, term));
         }
     }
 
-    private void look(RaftPeerId leader) {
+    private void check(RaftPeerId leader, long term) {
         try {
             var address =
                     log.voters().stream()
                             .filter(peer -> peer.getId().equals(leader))
                             .findFirst()
                             .map(PeerName::voter);
-            if (address.isEmpty()) {
-                return;
+            if (address.isPresent() && probe.isRefused(address.get().endpoint())) {
+                replace(leader, term);
             }
-            if (probe.isRefused(address.get().endpoint())) {
-                stand(leader);
-            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            // The timer will do it.
-            LOG.info("could not look after a lost leader: {}", e.toString());
+            LOG.info("Leaving the failure of leader {} to the election timer", leader, e);
         } finally {
-            isLooking.set(false);
+            suspected.remove(leader);
         }
     }
 
-    private void stand(RaftPeerId leader) {
-        var turn =
+    private void replace(RaftPeerId leader, long term) throws InterruptedException {
+        var candidates =
                 log.voters().stream()
                         .map(RaftPeer::getId)
                         .filter(id -> !id.equals(leader))
                         .map(RaftPeerId::toString)
-                        .filter(id -> id.compareTo(log.peerId().toString()) < 0)
-                        .count();
-        if (turn > 0) {
-            // The voter before this one must flush its new term before it can ask for votes.
-            long turnMs = TURN_MS + log.timeouts().electionExtensionMs() / 2;
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(turn * turnMs));
+                        .toList();
+        var self = log.peerId().toString();
+        long position = candidates.stream().filter(id -> id.compareTo(self) < 0).count();
+        long deadlineNs =
+                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(log.timeouts().maxRpcTimeoutMs());
+        Thread.sleep(position * candidateIntervalMs());
+        while (startElection(leader, term) && System.nanoTime() - deadlineNs < 0) {
+            Thread.sleep(candidates.size() * candidateIntervalMs());
         }
-        if (log.follows(leader) && log.standInsteadOf(leader)) {
-            LOG.info("the process of leader {} is gone: this voter stands for election", leader);
+    }
+
+    /// A candidate must flush its new term before it can request votes.
+    private long candidateIntervalMs() {
+        return CANDIDATE_INTERVAL_MS + log.timeouts().electionExtensionMs() / 2;
+    }
+
+    /// Starts an election if none is running on this voter.
+    ///
+    /// @return false if there is a new leader, or the log is closed
+    private boolean startElection(RaftPeerId leader, long term) {
+        if (log.term() == term && log.follows(leader)) {
+            if (log.standInsteadOf(leader)) {
+                LOG.info(
+                        "the process of leader {} is gone: this voter stands for election", leader);
+            }
+            return true;
         }
+        if (log.startPreVoteIfLeaderless()) {
+            LOG.info("No voter has replaced leader {} yet; starting another election", leader);
+        }
+        return log.isHealthy() && log.leaderHint().isEmpty();
     }
 }

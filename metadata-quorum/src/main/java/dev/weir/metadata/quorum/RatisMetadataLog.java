@@ -211,6 +211,37 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         }
     }
 
+    /// Returns this voter's current Raft term.
+    long term() {
+        return division.getInfo().getCurrentTerm();
+    }
+
+    /// Does what the election timer would do, if this voter is a follower without a leader. The
+    /// election begins with a pre-vote, so it cannot depose a leader that other voters follow.
+    ///
+    /// Ratis has no API for this: its own request works only in the term of the last log entry.
+    ///
+    /// @return whether an election was started
+    boolean startPreVoteIfLeaderless() {
+        // Ratis changes roles under this monitor.
+        synchronized (division) {
+            var info = division.getInfo();
+            if (isClosed || !info.isFollower() || info.getLeaderId() != null || !isVoter()) {
+                return false;
+            }
+            try {
+                var method =
+                        division.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+                method.setAccessible(true);
+                boolean skipPreVote = false;
+                method.invoke(division, skipPreVote);
+                return true;
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException("Failed to start an election in Ratis", e);
+            }
+        }
+    }
+
     private StartLeaderElectionRequestProto standRequest(
             RaftPeerId leader, RaftPeerId candidate, TermIndex leaderLastEntry) {
         var header =
