@@ -59,6 +59,9 @@ payload merge lib "$image/lib/libraries.jar" "$image/native"
 "$java_home/bin/jar" --create --file "$image/app.jar" --manifest manifest --date="$then"
 find "$image" -exec touch -h -d "$then" {} +
 
+"$java_home/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$module/src/build/java/AotClassList.java" \
+    "$image" "$module/src/main/aot" cli server
+
 # dump KIND   makes KIND.aot, for a JVM with the options of KIND. So that another build makes the same:
 # - by the name that launch.sh gives the image: the build's directory is not in the cache;
 # - interpreted: compilers make classes of arrays when they come to them;
@@ -67,7 +70,7 @@ find "$image" -exec touch -h -d "$then" {} +
 dump() {
     image/runtime/bin/java @image/every.jvm "@image/$1.jvm" -Xint -Xms1500m -Xmx1500m -Xmn1100m \
         -Xlog:all=warning:stderr -Xshare:dump -XX:+AOTClassLinking \
-        -XX:SharedClassListFile="$module/src/main/aot/$1.classes" -XX:SharedArchiveFile="image/$1.aot" \
+        -XX:SharedClassListFile="$1.classlist" -XX:SharedArchiveFile="image/$1.aot" \
         -cp /proc/self/fd/9/app.jar >"$1.aot.log" 2>&1 9<image
 }
 dump cli &
