@@ -603,6 +603,7 @@
         <executions>
           <execution>
             <id>fetch-formatter</id>
+            <inherited>false</inherited>
             <phase>validate</phase>
             <goals>
               <goal>copy</goal>
@@ -659,6 +660,43 @@
         <weir.test.excludedGroups/>
         <weir.sources.phase>none</weir.sources.phase>
       </properties>
+    </profile>
+    <profile>
+      <!-- Used by ./weir-dev test: generates sources and writes each module's test class path, but compiles nothing. -->
+      <id>dev-test</id>
+      <properties>
+        <maven.main.skip>true</maven.main.skip>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <dependencies>
+        <dependency>
+          <!-- The version comes from junit-bom. -->
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-console</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <inherited>true</inherited>
+            <executions>
+              <execution>
+                <id>dev-test-class-path</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/dev-test.classpath</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- ./mvnw -Prelease -DskipTests -pl client -am package   makes target/*-sources.jar and target/*-javadoc.jar of
