@@ -59,6 +59,7 @@ final class DevTest {
             """;
 
     private static final String CLASS_PATH_FILE = "target/dev-test.classpath";
+    private static final String GENERATED_SOURCES = "target/generated-sources/protobuf";
 
     private final Path root;
     private final Path work;
@@ -155,14 +156,10 @@ final class DevTest {
 
     /// Lets Maven write the class paths of a module and its dependencies, unless they are current.
     private void resolve(String module) throws IOException, InterruptedException {
-        var inputs = new ArrayList<>(List.of(root.resolve("pom.xml")));
+        var fingerprint = new StringBuilder(stamp(root.resolve("pom.xml")));
         for (var each : modules) {
-            inputs.add(root.resolve(each).resolve("pom.xml"));
-            inputs.addAll(files(root.resolve(each).resolve("src/main/proto")));
-        }
-        var fingerprint = new StringBuilder();
-        for (var input : inputs) {
-            fingerprint.append(input).append(' ').append(stamp(input)).append('\n');
+            fingerprint.append(stamp(root.resolve(each).resolve("pom.xml")));
+            fingerprint.append(discardStaleMessages(each));
         }
         var resolved = work.resolve(module).resolve("resolved");
         if (Files.exists(resolved)
@@ -182,6 +179,27 @@ final class DevTest {
         }
         Files.createDirectories(resolved.getParent());
         Files.writeString(resolved, fingerprint);
+    }
+
+    /// Deletes a module's generated sources if its `.proto` files have changed, because the
+    /// generator leaves the classes of removed messages behind. Returns the files' fingerprint.
+    private String discardStaleMessages(String module) throws IOException {
+        var base = root.resolve(module);
+        var fingerprint = new StringBuilder();
+        for (var file : files(base.resolve("src/main/proto"))) {
+            fingerprint.append(file).append(' ').append(stamp(file)).append('\n');
+        }
+        var generated = work.resolve(module).resolve("generated");
+        if (!Files.exists(generated) || !Files.readString(generated).contentEquals(fingerprint)) {
+            for (var directory : List.of(GENERATED_SOURCES, "target/protobuf-maven-plugin")) {
+                for (var file : files(base.resolve(directory))) {
+                    Files.delete(file);
+                }
+            }
+            Files.createDirectories(generated.getParent());
+            Files.writeString(generated, fingerprint);
+        }
+        return fingerprint.toString();
     }
 
     /// Returns false after `mvn clean` has removed the files of the module or of a dependency.
@@ -247,9 +265,7 @@ final class DevTest {
 
         Map<String, Path> sources() throws IOException {
             var directories =
-                    isTest
-                            ? List.of("src/test/java")
-                            : List.of("src/main/java", "target/generated-sources/protobuf");
+                    isTest ? List.of("src/test/java") : List.of("src/main/java", GENERATED_SOURCES);
             var sources = new TreeMap<String, Path>();
             for (var name : directories) {
                 var directory = base.resolve(name);
