@@ -15,17 +15,22 @@ const PRIMITIVES = {
 const TIMES = { "timestamp-millis": 1000n, "timestamp-micros": 1000000n, "timestamp-nanos": 1000000000n };
 
 function decimal(bytes, scale = 0) {
-  const raw = bytes.reduce((n, b) => n << 8n | BigInt(b), 0n), n = BigInt.asIntN(8 * bytes.length, raw);
-  const digits = String(n < 0n ? -n : n).padStart(scale + 1, "0"), at = digits.length - scale;
+  const raw = bytes.reduce((n, b) => (n << 8n) | BigInt(b), 0n),
+    n = BigInt.asIntN(8 * bytes.length, raw);
+  const digits = String(n < 0n ? -n : n).padStart(scale + 1, "0"),
+    at = digits.length - scale;
   return (n < 0n ? "-" : "") + digits.slice(0, at) + (scale ? "." + digits.slice(at) : "");
 }
 function logical({ type, logicalType, size, scale }) {
-  const perSecond = TIMES[logicalType?.replace("local-", "")], zone = logicalType?.startsWith("local-") ? "" : "Z";
+  const perSecond = TIMES[logicalType?.replace("local-", "")],
+    zone = logicalType?.startsWith("local-") ? "" : "Z";
   if (type === "long" && perSecond) return (from, out) => out.push(ofTime(from.zigzag(), perSecond, zone));
-  if (type === "int" && logicalType === "date") return (from, out) => out.push(ofTime(from.zigzag() * 86400n, 1n).replace(/T.*Z/, ""));
+  if (type === "int" && logicalType === "date")
+    return (from, out) => out.push(ofTime(from.zigzag() * 86400n, 1n).replace(/T.*Z/, ""));
   if (type === "int" && logicalType === "time-millis") return (from, out) => out.push(ofDay(from.zigzag(), 1000n));
   if (type === "long" && logicalType === "time-micros") return (from, out) => out.push(ofDay(from.zigzag(), 1000000n));
-  if (logicalType === "decimal" && type === "bytes") return (from, out) => out.push(decimal(from.take(Number(from.zigzag())), scale));
+  if (logicalType === "decimal" && type === "bytes")
+    return (from, out) => out.push(decimal(from.take(Number(from.zigzag())), scale));
   if (logicalType === "decimal" && type === "fixed") return (from, out) => out.push(decimal(from.take(size), scale));
   return undefined;
 }
@@ -36,7 +41,10 @@ function items(from, out, open, one, close) {
   for (let isFirst = true; ;) {
     let n = from.zigzag();
     if (n === 0n) break;
-    if (n < 0n) { from.zigzag(); n = -n; }
+    if (n < 0n) {
+      from.zigzag();
+      n = -n;
+    }
     for (; n > 0n; n--) {
       from.count();
       if (!isFirst) out.push(",");
@@ -50,7 +58,7 @@ function items(from, out, open, one, close) {
 export function avro(schema, references = []) {
   const names = new Map();
   // The name with its space; one that has dots has its own.
-  const full = (name, space) => name.includes(".") || !space ? name : `${space}.${name}`;
+  const full = (name, space) => (name.includes(".") || !space ? name : `${space}.${name}`);
   const named = (of, space, reader) => {
     const name = full(of.name, of.namespace ?? space);
     names.set(name, reader);
@@ -59,11 +67,14 @@ export function avro(schema, references = []) {
   function reader(of, space) {
     if (typeof of === "string") {
       // It may be said further on what the name means.
-      return PRIMITIVES[of] || ((from, out) => {
-        const found = names.get(full(of, space)) || names.get(of);
-        if (!found) throw new Error(`the schema does not say what ${of} is`);
-        found(from, out);
-      });
+      return (
+        PRIMITIVES[of] ||
+        ((from, out) => {
+          const found = names.get(full(of, space)) || names.get(of);
+          if (!found) throw new Error(`the schema does not say what ${of} is`);
+          found(from, out);
+        })
+      );
     }
     if (Array.isArray(of)) {
       const branches = of.map(each => reader(each, space));
@@ -78,7 +89,10 @@ export function avro(schema, references = []) {
       const record = (from, out) => {
         from.count();
         out.push("{");
-        fields.forEach(([name, read], i) => { out.push((i ? "," : "") + JSON.stringify(name) + ":"); read(from, out); });
+        fields.forEach(([name, read], i) => {
+          out.push((i ? "," : "") + JSON.stringify(name) + ":");
+          read(from, out);
+        });
         out.push("}");
       };
       const inside = named(of, space, record);
@@ -95,20 +109,38 @@ export function avro(schema, references = []) {
       named(of, space, fixed);
       return fixed;
     }
-    if (of.type === "array") { const one = reader(of.items, space); return (from, out) => items(from, out, "[", one, "]"); }
+    if (of.type === "array") {
+      const one = reader(of.items, space);
+      return (from, out) => items(from, out, "[", one, "]");
+    }
     if (of.type === "map") {
       const one = reader(of.values, space);
-      return (from, out) => items(from, out, "{", () => { out.push(text(from) + ":"); one(from, out); }, "}");
+      return (from, out) =>
+        items(
+          from,
+          out,
+          "{",
+          () => {
+            out.push(text(from) + ":");
+            one(from, out);
+          },
+          "}",
+        );
     }
     return logical(of) || reader(of.type, space);
   }
   references.forEach(each => reader(JSON.parse(each), ""));
-  const whole = /^\s*["[{]/.test(schema) ? JSON.parse(schema) : schema, value = reader(whole, "");
+  const whole = /^\s*["[{]/.test(schema) ? JSON.parse(schema) : schema,
+    value = reader(whole, "");
   // Where bytes are all there is, serialisers leave their length out.
-  if (whole === "bytes" || whole.type === "bytes" && !whole.logicalType) return ofBytes;
+  if (whole === "bytes" || (whole.type === "bytes" && !whole.logicalType)) return ofBytes;
   return bytes => {
     const out = [];
-    try { value(new Source(bytes), out); } catch (e) { if (!(e instanceof End)) throw e; }
+    try {
+      value(new Source(bytes), out);
+    } catch (e) {
+      if (!(e instanceof End)) throw e;
+    }
     return out.join("");
   };
 }

@@ -2,12 +2,14 @@
 // and written again: digits, order and spaces stay as they are stored.
 
 export function fromBase64(text) {
-  const raw = atob(text), bytes = new Uint8Array(raw.length);
+  const raw = atob(text),
+    bytes = new Uint8Array(raw.length);
   for (let i = 0; i < raw.length; i++) bytes[i] = raw.charCodeAt(i);
   return bytes;
 }
 // The number of bytes that a Base64 text encodes.
-export const base64Length = (text = "") => text.length / 4 * 3 - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
+export const base64Length = (text = "") =>
+  (text.length / 4) * 3 - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
 export function toBase64(bytes) {
   let raw = "";
   for (let i = 0; i < bytes.length; i += 8192) raw += String.fromCharCode(...bytes.subarray(i, i + 8192));
@@ -21,15 +23,20 @@ export function textOf(bytes, isCut = false) {
   try {
     // A cut may go through the middle of a character.
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut });
-  } catch { return undefined; }
+  } catch {
+    return undefined;
+  }
 }
 const two = n => n.toString(16).padStart(2, "0");
-export const hex = (bytes, most = 48) => [...bytes.subarray(0, most)].map(two).join(" ") + (bytes.length > most ? " …" : "");
+export const hex = (bytes, most = 48) =>
+  [...bytes.subarray(0, most)].map(two).join(" ") + (bytes.length > most ? " …" : "");
 export function dump(bytes) {
   const lines = [];
   for (let i = 0; i < Math.min(bytes.length, 4096); i += 16) {
     const line = bytes.subarray(i, i + 16);
-    lines.push(`${i.toString(16).padStart(6, "0")}  ${[...line].map(two).join(" ").padEnd(47)}  ${[...line].map(b => b > 31 && b < 127 ? String.fromCharCode(b) : "·").join("")}`);
+    lines.push(
+      `${i.toString(16).padStart(6, "0")}  ${[...line].map(two).join(" ").padEnd(47)}  ${[...line].map(b => (b > 31 && b < 127 ? String.fromCharCode(b) : "·")).join("")}`,
+    );
   }
   return lines.join("\n");
 }
@@ -39,30 +46,36 @@ export function schemaOf(bytes) {
   return id > 0 ? id : undefined;
 }
 
-const TOKEN = /\s*(?:([{}[\],:])|("(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null))/y;
+const TOKEN =
+  /\s*(?:([{}[\],:])|("(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null))/y;
 
 // The tokens of a JSON text, each with how deep it is; undefined: it is none. Of a text that was cut,
 // what there is.
 export function tokens(text, isCut = false) {
-  const found = [], open = [];
+  const found = [],
+    open = [];
   let wants = "value";
   TOKEN.lastIndex = 0;
   while (wants !== "end") {
-    const at = TOKEN.lastIndex, hit = TOKEN.exec(text);
+    const at = TOKEN.lastIndex,
+      hit = TOKEN.exec(text);
     if (!hit) {
       if (!isCut || found.length < 2) return undefined;
       const partial = wants === "value" && /^\s*"(.*)$/s.exec(text.slice(at));
       return partial ? [...found, { kind: "value", text: `"${partial[1]}…"`, depth: open.length, at }] : found;
     }
-    const [, mark, string, number, word] = hit, depth = open.length;
-    let kind = "value", next = open.length ? "more" : "end";
+    const [, mark, string, number, word] = hit,
+      depth = open.length;
+    let kind = "value",
+      next = open.length ? "more" : "end";
     if (mark === "{" || mark === "[") {
       if (wants !== "value" && wants !== "value or ]") return undefined;
       open.push(mark);
       kind = "open";
       next = mark === "{" ? "name or }" : "value or ]";
     } else if (mark === "}" || mark === "]") {
-      if (!(wants === "more" || wants.endsWith(" or " + mark)) || open.pop() !== (mark === "}" ? "{" : "[")) return undefined;
+      if (!(wants === "more" || wants.endsWith(" or " + mark)) || open.pop() !== (mark === "}" ? "{" : "["))
+        return undefined;
       kind = "close";
       next = open.length ? "more" : "end";
     } else if (mark === ",") {

@@ -5,7 +5,9 @@ import { link } from "./parts.js";
 
 export function Keys({ all, isOn, onTurn, onClose }) {
   const box = useRef();
-  useEffect(() => { box.current.showModal(); }, []);
+  useEffect(() => {
+    box.current.showModal();
+  }, []);
   return html`<dialog ref=${box} aria-label="Keys" onClose=${onClose}><form method="dialog" class="stack"><h2>Keys</h2>
     <table><tbody>${all.map(([key, what]) => html`<tr><td>${key.split(" ").map(each => html`<kbd>${each}</kbd> `)}</td><td>${what}</td></tr>`)}</tbody></table>
     <div class="row"><label class="row"><input type="checkbox" checked=${isOn} onChange=${e => onTurn(e.target.checked)}/>Single keys act</label><button class="push">Close</button></div>
@@ -17,24 +19,33 @@ const CANDIDATES = 200;
 
 // Names that begin with the text come first, then the shortest, whatever their kind.
 function closestFirst(text) {
-  const rank = name => name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1;
-  return ([a], [b]) => text ? rank(a) - rank(b) || a.length - b.length : 0;
+  const rank = name => (name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1);
+  return ([a], [b]) => (text ? rank(a) - rank(b) || a.length - b.length : 0);
 }
 
 export function Find({ pages, onClose }) {
-  const box = useRef(), [text, setText] = useState("");
-  useEffect(() => { box.current.showModal(); }, []);
-  const part = text.trim(), asked = { nameContains: part, max: CANDIDATES };
+  const box = useRef(),
+    [text, setText] = useState("");
+  useEffect(() => {
+    box.current.showModal();
+  }, []);
+  const part = text.trim(),
+    asked = { nameContains: part, max: CANDIDATES };
   const topics = useCall("ClusterStatusService/SearchTopics", asked, 0).data?.topics || [];
   const groups = useCall("ClusterStatusService/SearchGroups", asked, 0).data?.groups || [];
   const is = name => name.toLowerCase().includes(part.toLowerCase());
   const hits = [
-    ...Object.entries(pages).filter(([, page]) => page.icon && part && is(page.title)).map(([name, page]) => [page.title, "page", link(name)]),
+    ...Object.entries(pages)
+      .filter(([, page]) => page.icon && part && is(page.title))
+      .map(([name, page]) => [page.title, "page", link(name)]),
     ...topics.filter(each => is(each.name)).map(each => [each.name, "topic", link("topic", { name: each.name })]),
     ...groups.filter(each => is(each.group)).map(each => [each.group, "group", link("group", { name: each.group })]),
-  ].sort(closestFirst(part)).slice(0, SHOWN);
+  ]
+    .sort(closestFirst(part))
+    .slice(0, SHOWN);
   const move = e => {
-    const links = [...box.current.querySelectorAll("a")], at = links.indexOf(document.activeElement);
+    const links = [...box.current.querySelectorAll("a")],
+      at = links.indexOf(document.activeElement);
     if (e.key === "Enter" && at < 0) links[0]?.click();
     else if (e.key === "ArrowDown") links[Math.min(at + 1, links.length - 1)]?.focus();
     else if (e.key === "ArrowUp") (links[at - 1] || box.current.querySelector("input")).focus();

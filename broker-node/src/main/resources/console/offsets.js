@@ -37,8 +37,11 @@ export function useOffsets(topic, partitions, position) {
   useEffect(() => {
     if (!position || !partitions.length) return;
     const control = new AbortController();
-    const load = () => listOffsets(topic, partitions, position, control.signal)
-      .then(result => setState({ key, ...result }), () => {});
+    const load = () =>
+      listOffsets(topic, partitions, position, control.signal).then(
+        result => setState({ key, ...result }),
+        () => {},
+      );
     const timer = setTimeout(load, TYPING_PAUSE_MS);
     return () => {
       clearTimeout(timer);
@@ -48,7 +51,7 @@ export function useOffsets(topic, partitions, position) {
   return state.key === key ? state : {};
 }
 
-export const clamp = (n, low, high) => n < low ? low : n > high ? high : n;
+export const clamp = (n, low, high) => (n < low ? low : n > high ? high : n);
 
 // "1, 4 and 7", or the first ten and how many more.
 export function listed(items) {

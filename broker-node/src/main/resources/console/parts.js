@@ -3,7 +3,12 @@ import { html, useEffect, useRef, useState } from "./preact.js";
 import { minute, when, exact } from "./words.js";
 
 // Addresses: everything that a page shows is behind the #, so that it can be shared and gone back to.
-export const link = (page, values = {}) => "#" + page + ([...Object.entries(values)].some(([, v]) => v !== undefined && v !== "") ? "?" + new URLSearchParams(Object.entries(values).filter(([, v]) => v !== undefined && v !== "")) : "");
+export const link = (page, values = {}) =>
+  "#" +
+  page +
+  ([...Object.entries(values)].some(([, v]) => v !== undefined && v !== "")
+    ? "?" + new URLSearchParams(Object.entries(values).filter(([, v]) => v !== undefined && v !== ""))
+    : "");
 export function here() {
   const [page, query = ""] = location.hash.slice(1).split(/\?(.*)/s);
   return { page: page || "overview", values: Object.fromEntries(new URLSearchParams(query)) };
@@ -16,43 +21,65 @@ export function show(values, isStep = false) {
 }
 
 export const State = ({ is, children }) => html`<span data-s=${is}>${children}</span>`;
-export const Time = ({ ms, as = when }) => html`<time title=${exact(ms) ? new Date(Number(ms)).toISOString() : undefined}>${as(ms) ?? String(ms)}</time>`;
-export const Bar = ({ share, next = 0 }) => html`<svg class="bar" aria-hidden="true">${next ? html`<rect class="next" width=${Math.min(100, next * 100) + "%"} height="100%"/>` : ""}<rect width=${Math.max(0, Math.min(100, share * 100)) + "%"} height="100%"/></svg>`;
+export const Time = ({ ms, as = when }) =>
+  html`<time title=${exact(ms) ? new Date(Number(ms)).toISOString() : undefined}>${as(ms) ?? String(ms)}</time>`;
+export const Bar = ({ share, next = 0 }) =>
+  html`<svg class="bar" aria-hidden="true">${next ? html`<rect class="next" width=${Math.min(100, next * 100) + "%"} height="100%"/>` : ""}<rect width=${Math.max(0, Math.min(100, share * 100)) + "%"} height="100%"/></svg>`;
 
 export function Spark({ values, label }) {
   if (values.length < 2) return "";
-  const most = Math.max(...values, 1), step = 60 / (values.length - 1);
-  const path = values.map((v, i) => `${(i * step).toFixed(1)} ${(14 - 12 * v / most).toFixed(1)}`).join(" ");
+  const most = Math.max(...values, 1),
+    step = 60 / (values.length - 1);
+  const path = values.map((v, i) => `${(i * step).toFixed(1)} ${(14 - (12 * v) / most).toFixed(1)}`).join(" ");
   return html`<svg class="spark" viewBox="0 0 60 16" role="img" aria-label=${label}><path d=${"M" + path}/></svg>`;
 }
 
 // A finding's sentence, with a link to what it is about.
 function Sentence({ of }) {
-  const name = of.topic ?? of.group ?? (of.node === undefined ? undefined : `[Nn]odes? ${of.node}(?: and \\d+|, \\d+)*`);
+  const name =
+    of.topic ?? of.group ?? (of.node === undefined ? undefined : `[Nn]odes? ${of.node}(?: and \\d+|, \\d+)*`);
   if (name === undefined) return of.title;
-  const pattern = of.node === undefined ? name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + (of.topic ? "(?:-\\d+)?" : "") : name;
+  const pattern =
+    of.node === undefined ? name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + (of.topic ? "(?:-\\d+)?" : "") : name;
   const found = new RegExp(pattern).exec(of.title);
-  const to = of.topic !== undefined ? link("topic", { name: of.topic }) : of.group !== undefined ? link("group", { name: of.group }) : link("nodes");
+  const to =
+    of.topic !== undefined
+      ? link("topic", { name: of.topic })
+      : of.group !== undefined
+        ? link("group", { name: of.group })
+        : link("nodes");
   if (!found) return html`<a href=${to}>${of.title}</a>`;
   return html`${of.title.slice(0, found.index)}<a href=${to}>${found[0]}</a>${of.title.slice(found.index + found[0].length)}`;
 }
 const severity = { SEVERITY_BROKEN: "broken", SEVERITY_DEGRADED: "degraded" };
-export const Findings = ({ all = [], children }) => all.length === 0 ? "" : html`
-  <section class="panel" aria-label="What needs a look"><ol class="find">${all.map(each => html`
+export const Findings = ({ all = [], children }) =>
+  all.length === 0
+    ? ""
+    : html`
+  <section class="panel" aria-label="What needs a look"><ol class="find">${all.map(
+    each => html`
     <li key=${each.title} data-s=${severity[each.severity] || "unknown"}>
       <div><h2><${Sentence} of=${each}/></h2><p>${each.detail}</p></div>
       <span class="push">${each.actionRequired ? html`<b>Needs you</b>` : "Mends itself"} ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
-    </li>`)}</ol>${children}</section>`;
+    </li>`,
+  )}</ol>${children}</section>`;
 
 // An error where its page is; what was there before stays below it.
-export const Trouble = ({ of, atMs }) => !of ? "" : html`
+export const Trouble = ({ of, atMs }) =>
+  !of
+    ? ""
+    : html`
   <section class="panel" role="alert"><ol class="find"><li data-s="unknown">
     <div><h2>${of.message[0].toUpperCase() + of.message.slice(1)}</h2><p>${atMs ? html`What you see is as it was at <${Time} ms=${atMs} as=${exact}/>.` : "The page asks again by itself."}</p></div>
   </li></ol></section>`;
 
 // Whether the node that serves this page cannot confirm that its metadata is current.
-export const isStale = health => !!health.data && (!health.data.quorum || health.data.status === "HEALTH_STATUS_UNKNOWN");
-export const StaleNotice = ({ health }) => !isStale(health) ? "" : html`
+export const isStale = health =>
+  !!health.data && (!health.data.quorum || health.data.status === "HEALTH_STATUS_UNKNOWN");
+export const StaleNotice = ({ health }) =>
+  !isStale(health)
+    ? ""
+    : html`
   <section class="panel" role="alert"><ol class="find"><li data-s="unknown">
     <div><h2>This page may be out of date</h2><p>${health.data.title} See the <a href=${link("overview")}>overview</a>.</p></div>
   </li></ol></section>`;
@@ -60,14 +87,26 @@ export const StaleNotice = ({ health }) => !isStale(health) ? "" : html`
 // Grey bars in the table's own shape, after a moment.
 export function Waiting({ columns, rows = 3 }) {
   const [isShown, setShown] = useState(false);
-  useEffect(() => { const t = setTimeout(() => setShown(true), 300); return () => clearTimeout(t); }, []);
-  return isShown ? Array.from({ length: rows }, (_, i) => html`<tr key=${i} aria-busy="true">${Array.from({ length: columns }, () => html`<td><i class="wait"></i></td>`)}</tr>`) : "";
+  useEffect(() => {
+    const t = setTimeout(() => setShown(true), 300);
+    return () => clearTimeout(t);
+  }, []);
+  return isShown
+    ? Array.from(
+        { length: rows },
+        (_, i) =>
+          html`<tr key=${i} aria-busy="true">${Array.from({ length: columns }, () => html`<td><i class="wait"></i></td>`)}</tr>`,
+      )
+    : "";
 }
 
 export const Search = ({ value, hint, label, onInput, mono }) => html`
   <input type="search" class=${mono ? "mono" : ""} value=${value || ""} placeholder=${hint} aria-label=${label} onInput=${e => onInput(e.target.value)}/><kbd>/</kbd>`;
-export const Choice = ({ all, is, onChoose }) => html`<span class="row">${all.map(([value, name, n]) => html`
-  <button key=${value} aria-pressed=${String(value === is)} onClick=${() => onChoose(value)}>${name} ${n === undefined ? "" : html`<small>${n}</small>`}</button>`)}</span>`;
+export const Choice = ({ all, is, onChoose }) =>
+  html`<span class="row">${all.map(
+    ([value, name, n]) => html`
+  <button key=${value} aria-pressed=${String(value === is)} onClick=${() => onChoose(value)}>${name} ${n === undefined ? "" : html`<small>${n}</small>`}</button>`,
+  )}</span>`;
 // A column's head that sorts.
 export const By = ({ order, is, isUp, onSort, children, ...rest }) => html`
   <th ...${rest} aria-sort=${order !== is ? undefined : isUp ? "ascending" : "descending"}><button onClick=${() => onSort(order, order === is ? !isUp : false)}>${children}</button></th>`;
@@ -78,10 +117,21 @@ export const STAYS = Symbol("stays");
 // Asks, does it, and says what was refused. Where much hangs on it the focus is on the way out.
 // While `onStop` is set, work is under way: a Stop button replaces the one that closes, and Escape stops too.
 export function Dialog({
-  title, action, isHarm, isReady = true, isGrave = isHarm, isDone, command, run, onStop, onClose, close = "Cancel",
+  title,
+  action,
+  isHarm,
+  isReady = true,
+  isGrave = isHarm,
+  isDone,
+  command,
+  run,
+  onStop,
+  onClose,
+  close = "Cancel",
   children,
 }) {
-  const box = useRef(), [state, setState] = useState({});
+  const box = useRef(),
+    [state, setState] = useState({});
   useEffect(() => {
     box.current.showModal();
     if (isGrave) box.current.querySelector(".push[type=button]").focus();
@@ -90,12 +140,19 @@ export function Dialog({
     e.preventDefault();
     if (!isReady || state.isBusy) return;
     setState({ isBusy: true });
-    try { if (await run() === STAYS) setState({}); else box.current?.close(); } catch (error) { setState({ error }); }
+    try {
+      if ((await run()) === STAYS) setState({});
+      else box.current?.close();
+    } catch (error) {
+      setState({ error });
+    }
   };
-  const stop = onStop && (e => {
-    e.preventDefault();
-    onStop();
-  });
+  const stop =
+    onStop &&
+    (e => {
+      e.preventDefault();
+      onStop();
+    });
   return html`<dialog ref=${box} aria-label=${title} onClose=${onClose} onCancel=${stop}
       onClick=${e => e.stopPropagation()}>
     <form class="stack" onSubmit=${act} onInput=${() => state.error && setState({})}>
@@ -120,7 +177,10 @@ export function download(name, content) {
   setTimeout(() => URL.revokeObjectURL(href), 1000);
 }
 
-export const Pages = ({ skip, max, shown, matches, onSkip }) => !matches && !skip ? "" : html`
+export const Pages = ({ skip, max, shown, matches, onSkip }) =>
+  !matches && !skip
+    ? ""
+    : html`
   <footer class="row edge"><span>${matches === 0 ? "" : shown === matches ? `${matches.toLocaleString("en")} in all` : `${(skip + 1).toLocaleString("en")} to ${(skip + shown).toLocaleString("en")} of ${matches.toLocaleString("en")}`}</span>
     ${matches > max || skip > 0 ? html`<button class="push" disabled=${skip === 0} onClick=${() => onSkip(Math.max(0, skip - max))}>Before</button> <button disabled=${skip + shown >= matches} onClick=${() => onSkip(skip + max)}>Next</button>` : ""}</footer>`;
 
@@ -130,13 +190,21 @@ export function useSteady(rows, name, order) {
   if (!rows) return rows;
   if (last.current.order !== order) last.current = { order, names: [] };
   const place = new Map(last.current.names.map((n, i) => [n, i]));
-  const steady = rows.map((row, i) => [place.get(row[name]) ?? 1e6 + i, row]).sort((a, b) => a[0] - b[0]).map(([, row]) => row);
+  const steady = rows
+    .map((row, i) => [place.get(row[name]) ?? 1e6 + i, row])
+    .sort((a, b) => a[0] - b[0])
+    .map(([, row]) => row);
   last.current.names = steady.map(row => row[name]);
   return steady;
 }
 
 export async function copy(text) {
-  try { await navigator.clipboard.writeText(text); return true; } catch { /* over plain HTTP there is no clipboard */ }
+  try {
+    await navigator.clipboard.writeText(text);
+    return true;
+  } catch {
+    /* over plain HTTP there is no clipboard */
+  }
   const field = document.createElement("textarea");
   field.value = text;
   (document.querySelector("dialog[open]") || document.body).append(field);
@@ -147,6 +215,9 @@ export async function copy(text) {
 }
 export const Copy = ({ text, children = "Copy" }) => {
   const [said, setSaid] = useState("");
-  return html`<button type="button" onClick=${async () => { setSaid(await copy(text()) ? "Copied" : "The browser refuses"); setTimeout(() => setSaid(""), 1500); }}>${said || children}</button>`;
+  return html`<button type="button" onClick=${async () => {
+    setSaid((await copy(text())) ? "Copied" : "The browser refuses");
+    setTimeout(() => setSaid(""), 1500);
+  }}>${said || children}</button>`;
 };
 export { minute };

@@ -6,7 +6,11 @@ import { clamp, Unavailable, useOffsets } from "./offsets.js";
 import { count, day, isoTime, minute, several, shell, TIME_FORMS, toMs } from "./words.js";
 
 const DAY_MS = 24 * 3600e3;
-const MODES = [["time", "records before a time"], ["offset", "records before an offset"], ["all", "all records"]];
+const MODES = [
+  ["time", "records before a time"],
+  ["offset", "records before an offset"],
+  ["all", "all records"],
+];
 
 // Returns the position to look up and the option of the command, or the problem with the input.
 function parse(mode, text, partitionCount) {
@@ -28,12 +32,14 @@ const Preview = ({ rows }) => html`<${Scroller} label="Records to delete"><table
   <thead><tr>
     <th class="n">Partition</th><th class="n">Offsets</th><th class="n">Deleted</th><th class="n opt">Kept</th>
   </tr></thead>
-  <tbody>${rows.map(({ partition, start, newStart, end }) => html`<tr key=${partition}>
+  <tbody>${rows.map(
+    ({ partition, start, newStart, end }) => html`<tr key=${partition}>
     <td class="n">${partition}</td>
     <td class="n">${newStart > start ? `${start} to ${newStart - 1n}` : "–"}</td>
     <td class="n">${count(newStart - start)}</td>
     <td class="n opt">${count(end - newStart)}</td>
-  </tr>`)}</tbody>
+  </tr>`,
+  )}</tbody>
 </table></>`;
 
 export function DeleteRecords({ name, partitions, partition, filter, onDeleted, onClose }) {
@@ -47,14 +53,18 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
   const offsets = useOffsets(name, numbers, input.position);
   const beyond = offsets.rows?.find(row => input.offset > row.end);
   const problem = beyond ? `Partition ${beyond.partition} ends at offset ${beyond.end}.` : input.problem;
-  const rows = problem ? undefined
+  const rows = problem
+    ? undefined
     : offsets.rows?.map(row => ({ ...row, newStart: clamp(input.offset ?? row.offset, row.start, row.end) }));
   const affected = (rows || []).filter(row => row.newStart > row.start);
 
   const run = async () => {
     const response = await call("AdminService/DeleteRecords", {
-      partitions: affected.map(row =>
-        ({ topic: { name }, partition: row.partition, before: { offset: String(row.newStart) } })),
+      partitions: affected.map(row => ({
+        topic: { name },
+        partition: row.partition,
+        before: { offset: String(row.newStart) },
+      })),
     });
     const outcomes = affected.map((row, i) => ({ ...row, error: response.partitions[i].error }));
     setResult({
@@ -83,8 +93,11 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
     <div class="row">
       <label class="row">Delete <select value=${mode} onChange=${changeMode}>
         ${MODES.map(([value, label]) => html`<option value=${value}>${label}</option>`)}</select></label>
-      ${mode !== "all" && html`<input value=${text} size="16" aria-invalid=${!!problem}
-        aria-label=${mode === "time" ? "Time, as on this page" : "Offset"} onInput=${e => setText(e.target.value)}/>`}
+      ${
+        mode !== "all" &&
+        html`<input value=${text} size="16" aria-invalid=${!!problem}
+        aria-label=${mode === "time" ? "Time, as on this page" : "Offset"} onInput=${e => setText(e.target.value)}/>`
+      }
       <select aria-label="Partitions" value=${only} onChange=${e => setOnly(e.target.value)}>
         <option value="">all ${several(partitions, "partition")}</option>
         ${all.map(i => html`<option value=${i}>partition ${i}</option>`)}

@@ -12,7 +12,7 @@ const HEADERS_SHOWN = 100;
 
 export const idOf = match => `${match.partition}:${match.record.offset}`;
 
-const ExactTime = ({ ms }) => Number(ms) < 0 ? "no time" : html`<${Time} ms=${ms} as=${t => when(t, exact)}/>`;
+const ExactTime = ({ ms }) => (Number(ms) < 0 ? "no time" : html`<${Time} ms=${ms} as=${t => when(t, exact)}/>`);
 
 // A key or a value in one line. `of` and `payload` are Base64; `bytes` is the length before truncation.
 function Part({ of, bytes = 0, payload, words, none }) {
@@ -35,7 +35,8 @@ function useWholeRecord(topic, { partition, record, keyBytes = 0, valueBytes = 0
     const request = { topic: { name: topic }, partition, start: { offset: record.offset }, maxRecords: 1 };
     call("FetchService/Read", { ...request, maxBytes: 8 << 20 }).then(
       answer => setState({ record: { offset: "0", timestampMs: "0", ...answer.records?.[0] }, isWhole: true }),
-      error => setState({ record, error }));
+      error => setState({ record, error }),
+    );
   }, []);
   return state;
 }
@@ -46,17 +47,34 @@ function Details({ topic, match, words, onSend }) {
   const raw = useMemo(() => fromBase64(record.value || ""), [record]);
   const schema = useSchema(raw);
   const hasValue = record.value !== undefined;
-  const text = hasValue ? schema.text ?? textOf(raw, !isWhole) : undefined;
+  const text = hasValue ? (schema.text ?? textOf(raw, !isWhole)) : undefined;
   const pieces = useMemo(() => text && pretty(text, words), [text, words]);
-  const shown = !hasValue ? { text: "no value: it deletes the key" }
-    : text === undefined || asStored && schema.id ? { text: dump(raw) }
-    : asStored || !pieces ? { text, words } : { pieces };
-  const format = schema.id ? `, ${FORMATS[schema.type] || "no text"}, schema ${schema.id}`
-    : pieces ? ", JSON" : hasValue && text === undefined ? ", no text" : "";
+  const shown = !hasValue
+    ? { text: "no value: it deletes the key" }
+    : text === undefined || (asStored && schema.id)
+      ? { text: dump(raw) }
+      : asStored || !pieces
+        ? { text, words }
+        : { pieces };
+  const format = schema.id
+    ? `, ${FORMATS[schema.type] || "no text"}, schema ${schema.id}`
+    : pieces
+      ? ", JSON"
+      : hasValue && text === undefined
+        ? ", no text"
+        : "";
   const headers = record.headers || [];
   // An address at which this record is the first row, however many arrive meanwhile.
-  const address = () => location.href.replace(/#.*/, "") + link("topic",
-    { name: topic, tab: "records", partition: match.partition, from: "offset", at: record.offset, open: idOf(match) });
+  const address = () =>
+    location.href.replace(/#.*/, "") +
+    link("topic", {
+      name: topic,
+      tab: "records",
+      partition: match.partition,
+      from: "offset",
+      at: record.offset,
+      open: idOf(match),
+    });
   const save = () => download(`${topic}-${match.partition}-${record.offset}`, raw);
   return html`<tr class="inside"><td colspan="5"><div class="cols">
     <${LongText} ...${shown}/>
@@ -66,8 +84,10 @@ function Details({ topic, match, words, onSend }) {
         <dt>time</dt><dd><${ExactTime} ms=${record.timestampMs}/></dd>
         <dt>key</dt><dd><${Part} of=${record.key} none="none"/></dd>
         <dt>value</dt><dd>${size(match.valueBytes)}${format}</dd>
-        ${headers.slice(0, HEADERS_SHOWN).map(each => html`
-          <dt>${visible((each.key || "").slice(0, 400))}</dt><dd><${Part} of=${each.value} none="none"/></dd>`)}
+        ${headers.slice(0, HEADERS_SHOWN).map(
+          each => html`
+          <dt>${visible((each.key || "").slice(0, 400))}</dt><dd><${Part} of=${each.value} none="none"/></dd>`,
+        )}
       </dl>
       ${headers.length > HEADERS_SHOWN && html`<p class="soft">${count(headers.length)} headers in all.</p>`}
       ${error && html`<p data-s="broken">${error.message}</p>`}
@@ -79,8 +99,11 @@ function Details({ topic, match, words, onSend }) {
       </div>
       <div class="row">
         <button disabled=${!isWhole} onClick=${save}>Save</button>
-        ${pieces && html`<button aria-pressed=${String(asStored)} onClick=${() => setAsStored(!asStored)}>
-          As stored</button>`}
+        ${
+          pieces &&
+          html`<button aria-pressed=${String(asStored)} onClick=${() => setAsStored(!asStored)}>
+          As stored</button>`
+        }
       </div>
     </div>
   </div></td></tr>`;
@@ -90,7 +113,8 @@ function Details({ topic, match, words, onSend }) {
 export function RecordRow({ topic, match, words, isOpen, onSend }) {
   const { partition, record } = match;
   const toggle = () => show({ open: isOpen ? "" : idOf(match) });
-  return useMemo(() => html`
+  return useMemo(
+    () => html`
     <tr class=${isOpen ? "open" : ""}>
       <td><button class="link" aria-expanded=${String(isOpen)} onClick=${toggle}>
         <${ExactTime} ms=${record.timestampMs}/></button></td>
@@ -99,9 +123,14 @@ export function RecordRow({ topic, match, words, isOpen, onSend }) {
       <td class="opt"><span class="clip">
         <${Part} of=${record.key} bytes=${match.keyBytes} payload=${match.keyPayload} words=${words} none="none"/>
       </span></td>
-      <td class="fill">${isOpen ? size(match.valueBytes) : html`<${Part} of=${record.value} bytes=${match.valueBytes}
-        payload=${match.valuePayload} words=${words} none="none: deletes the key"/>`}</td>
+      <td class="fill">${
+        isOpen
+          ? size(match.valueBytes)
+          : html`<${Part} of=${record.value} bytes=${match.valueBytes}
+        payload=${match.valuePayload} words=${words} none="none: deletes the key"/>`
+      }</td>
     </tr>
     ${isOpen && html`<${Details} topic=${topic} match=${match} words=${words} onSend=${onSend}/>`}`,
-  [words, isOpen, zone.isLocal]);
+    [words, isOpen, zone.isLocal],
+  );
 }

@@ -23,9 +23,10 @@ function parseStart(from, at) {
 }
 
 async function createFinder(topic, partitions, filter, { offset, timeMs }, signal) {
-  const { rows, failures } = timeMs !== undefined
-    ? await listOffsets(topic, partitions, { timestampMs: String(timeMs + 1) }, signal)
-    : { rows: offset === undefined ? [] : partitions.map(partition => ({ partition, offset: offset + 1n })) };
+  const { rows, failures } =
+    timeMs !== undefined
+      ? await listOffsets(topic, partitions, { timestampMs: String(timeMs + 1) }, signal)
+      : { rows: offset === undefined ? [] : partitions.map(partition => ({ partition, offset: offset + 1n })) };
   const before = Object.fromEntries(rows.map(row => [row.partition, String(row.offset)]));
   return new Finder({ topic, partitions, filter, before, failures });
 }
@@ -36,7 +37,7 @@ function useSearch(topic, numbers, filter, start, attempt) {
   const [, redraw] = useState();
   const current = useRef({ limit: PAGE, isBusy: true });
   const run = async search => {
-    const turn = search.turn = {};
+    const turn = (search.turn = {});
     search.isBusy = true;
     await search.finder.search(search.limit, () => redraw({}));
     if (search.turn === turn) search.isBusy = false;
@@ -44,7 +45,7 @@ function useSearch(topic, numbers, filter, start, attempt) {
   };
   useEffect(() => {
     if (!numbers.length) return;
-    const search = current.current = { limit: PAGE, isBusy: true };
+    const search = (current.current = { limit: PAGE, isBusy: true });
     const control = new AbortController();
     const begin = finder => {
       search.finder = finder;
@@ -78,15 +79,18 @@ function useSearch(topic, numbers, filter, start, attempt) {
 }
 
 const NO_ARRIVALS = { shown: [], waiting: [], passed: 0, skipped: 0 };
-const withWaitingShown = state =>
-  ({ ...state, shown: [...state.waiting, ...state.shown].slice(0, KEPT_MAX), waiting: [] });
+const withWaitingShown = state => ({
+  ...state,
+  shown: [...state.waiting, ...state.shown].slice(0, KEPT_MAX),
+  waiting: [],
+});
 
 // Records that arrive while the page is open. They wait while the user has scrolled down or is inside the table.
 function useArrivals(topic, partition, filter, isLive, attempt) {
   const [state, setState] = useState(NO_ARRIVALS);
   const table = useRef();
   const isReading = () => scrollY > 60 || table.current?.contains(document.activeElement);
-  const settle = () => setState(now => now.waiting.length ? withWaitingShown(now) : now);
+  const settle = () => setState(now => (now.waiting.length ? withWaitingShown(now) : now));
   useEffect(() => {
     setState(NO_ARRIVALS);
     watch(isLive ? { topic, partition, filter } : {});
@@ -124,8 +128,11 @@ function LiveStatus({ arrivals, isLive, canBeLive, problem, children }) {
     settle();
     scrollTo(0, 0);
   };
-  const status = !isLive ? "Off: the list stays as it is" : !waiting.length ? "New ones appear here"
-    : html`<button class="link" onClick=${showWaiting}>${waiting.length} new</button>. They wait until you are
+  const status = !isLive
+    ? "Off: the list stays as it is"
+    : !waiting.length
+      ? "New ones appear here"
+      : html`<button class="link" onClick=${showWaiting}>${waiting.length} new</button>. They wait until you are
       ${" "}back on top.`;
   return html`<p class="edge row">
     <button data-live aria-pressed=${String(isLive)} disabled=${!canBeLive}
@@ -146,8 +153,11 @@ function SearchGaps({ finder, onRetry }) {
   return html`
     <${Unavailable} class="edge" failures=${failures} effect="missing from this list">
       <button class="link" onClick=${onRetry}>Retry</button></>
-    ${skippedRecords > 0 && html`<p class="edge" data-s="degraded">Too large for this filter and not searched:
-      ${" "}${several(skippedRecords, "record")}. Use a simpler filter.</p>`}`;
+    ${
+      skippedRecords > 0 &&
+      html`<p class="edge" data-s="degraded">Too large for this filter and not searched:
+      ${" "}${several(skippedRecords, "record")}. Use a simpler filter.</p>`
+    }`;
 }
 
 // What the search has covered. It says that nothing matches only when every record has been searched.
@@ -157,14 +167,19 @@ function SearchStatus({ search, shown, filter }) {
   if (invalidRequest(failures)) return "";
   const isComplete = isEnded && !failures.length && !skippedRecords;
   if (isComplete && !shown) return html`<p class="empty">${filter ? "Nothing matches." : "No records yet."}</p>`;
-  const depth = backToMs === undefined ? ""
-    : html` Searched back to <b><${Time} ms=${backToMs} as=${ms => when(ms, exact)}/></b>, ${size(searchedBytes)}`;
+  const depth =
+    backToMs === undefined
+      ? ""
+      : html` Searched back to <b><${Time} ms=${backToMs} as=${ms => when(ms, exact)}/></b>, ${size(searchedBytes)}`;
   return html`
     <p class="edge row">
       <span>${isComplete ? `${count(shown)} in all` : html`${count(shown)} found${isEnded ? "" : " so far"}.${depth}`}
       </span>
-      ${isBusy ? html`<button class="push" onClick=${search.stop}>Stop</button>`
-        : finder && !isEnded && html`<button class="push" onClick=${search.more}>Earlier</button>`}
+      ${
+        isBusy
+          ? html`<button class="push" onClick=${search.stop}>Stop</button>`
+          : finder && !isEnded && html`<button class="push" onClick=${search.more}>Earlier</button>`
+      }
     </p>`;
 }
 
@@ -198,8 +213,11 @@ export function Records({ name, partitions, values }) {
         <option value="time">Back from a time</option>
         <option value="offset">Back from an offset</option>
       </select>
-      ${from && html`<input value=${at} size="18" aria-label=${from === "time" ? "Time, as on this page" : "Offset"}
-        placeholder=${from === "time" ? "2026-12-20 14:00" : "0"} onInput=${e => show({ at: e.target.value })}/>`}
+      ${
+        from &&
+        html`<input value=${at} size="18" aria-label=${from === "time" ? "Time, as on this page" : "Offset"}
+        placeholder=${from === "time" ? "2026-12-20 14:00" : "0"} onInput=${e => show({ at: e.target.value })}/>`
+      }
     </search>
     <${LiveStatus} arrivals=${arrivals} isLive=${isLive} canBeLive=${!from} problem=${start.problem}>
       <span class="row push opt">
@@ -215,13 +233,20 @@ export function Records({ name, partitions, values }) {
         <th>Time</th><th class="n opt">Partition</th><th class="n opt">Offset</th><th class="opt">Key</th>
         <th class="fill">Value</th>
       </tr></thead>
-      <tbody>${rows.map(match => html`<${RecordRow} key=${idOf(match)} topic=${name} match=${match} words=${words}
-        isOpen=${open === idOf(match)} onSend=${setDialog}/>`)}</tbody>
+      <tbody>${rows.map(
+        match => html`<${RecordRow} key=${idOf(match)} topic=${name} match=${match} words=${words}
+        isOpen=${open === idOf(match)} onSend=${setDialog}/>`,
+      )}</tbody>
     </table>
     ${partitions > 0 && html`<${SearchStatus} search=${search} shown=${rows.length} filter=${filter}/>`}
-    ${dialog === "export" ? html`<${Export} ...${scope}/>`
-      : dialog === "resend" ? html`<${Resend} ...${scope} upTo=${start}/>`
-      : dialog === "delete" ? html`<${DeleteRecords} ...${scope} onDeleted=${reload}/>`
-      : dialog && html`<${Send} topic=${name} record=${dialog} partitions=${partitions} onClose=${close}/>`}
+    ${
+      dialog === "export"
+        ? html`<${Export} ...${scope}/>`
+        : dialog === "resend"
+          ? html`<${Resend} ...${scope} upTo=${start}/>`
+          : dialog === "delete"
+            ? html`<${DeleteRecords} ...${scope} onDeleted=${reload}/>`
+            : dialog && html`<${Send} topic=${name} record=${dialog} partitions=${partitions} onClose=${close}/>`
+    }
   </section>`;
 }

@@ -9,13 +9,26 @@ import { isoTime, several, shell } from "./words.js";
 const sum = (tasks, pick) => tasks.reduce((n, task) => n + Number(pick(task)), 0);
 
 // One task per partition: offsets from `next` up to `end` remain to be read.
-const toTasks = rows => rows.map(({ partition, start, end }) =>
-  ({ partition, start, end, next: start, matched: 0, sent: 0, skipped: 0, failedOffsets: [] }));
+const toTasks = rows =>
+  rows.map(({ partition, start, end }) => ({
+    partition,
+    start,
+    end,
+    next: start,
+    matched: 0,
+    sent: 0,
+    skipped: 0,
+    failedOffsets: [],
+  }));
 
 async function step(request, task) {
   try {
-    const result = await post("resend",
-      { ...request, partition: task.partition, fromOffset: String(task.next), endOffset: String(task.end) });
+    const result = await post("resend", {
+      ...request,
+      partition: task.partition,
+      fromOffset: String(task.next),
+      endOffset: String(task.end),
+    });
     task.next = BigInt(result.nextOffset);
     task.matched += result.matched;
     task.sent += result.sent;
@@ -46,8 +59,9 @@ function useCount(request, rows, isEnabled) {
     if (!rows || !isEnabled) return;
     const control = new AbortController();
     const tasks = toTasks(rows);
-    runTasks(request, tasks, control.signal, () => setState({ tasks }))
-      .then(() => setState({ tasks, isComplete: tasks.every(task => task.next >= task.end), isOver: true }));
+    runTasks(request, tasks, control.signal, () => setState({ tasks })).then(() =>
+      setState({ tasks, isComplete: tasks.every(task => task.next >= task.end), isOver: true }),
+    );
     return () => control.abort();
   }, [!rows, isEnabled]);
   const tasks = state.tasks || [];
@@ -58,22 +72,38 @@ function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
   const failed = tasks.filter(task => task.error);
   const unread = tasks.filter(task => task.next < task.end);
   const skipped = sum(tasks, task => task.skipped);
-  const sent = html`<b>${several(sum(tasks, task => task.sent), "record")}</b>`;
+  const sent = html`<b>${several(
+    sum(tasks, task => task.sent),
+    "record",
+  )}</b>`;
   const to = html`<a class="inline" href=${link("topic", { name: target, tab: "records" })}>${target}</a>`;
   if (isRunning) {
-    const share = sum(tasks, task => task.next - task.start) / Math.max(1, sum(tasks, task => task.end - task.start));
+    const share =
+      sum(tasks, task => task.next - task.start) /
+      Math.max(
+        1,
+        sum(tasks, task => task.end - task.start),
+      );
     return html`<p role="status">Sent ${sent} so far, ${Math.floor(share * 100)} % read.</p><${Bar} share=${share}/>`;
   }
   const isIncomplete = isPartial || failed.length || unread.length || skipped;
   return html`
     <p role="status">${isIncomplete ? "Incomplete: sent" : "Sent"} ${sent} to ${to}.</p>
-    ${skipped > 0 && html`<p data-s="degraded">
-      Too large for this filter, and neither searched nor sent: ${several(skipped, "record")}.</p>`}
-    ${failed.map(task => html`<p data-s="broken" role="alert" key=${task.partition}>
+    ${
+      skipped > 0 &&
+      html`<p data-s="degraded">
+      Too large for this filter, and neither searched nor sent: ${several(skipped, "record")}.</p>`
+    }
+    ${failed.map(
+      task => html`<p data-s="broken" role="alert" key=${task.partition}>
       Partition ${task.partition}${task.failedOffsets.length ? `, offset ${listed(task.failedOffsets)}` : ""}
-      ${`: ${task.error.message}`}</p>`)}
-    ${unread.length > 0 && html`<p>To send the records that were not read yet:</p>
-      <pre class="cmd" tabindex="0">${unread.map(commandFor).join("\n")}</pre>`}`;
+      ${`: ${task.error.message}`}</p>`,
+    )}
+    ${
+      unread.length > 0 &&
+      html`<p>To send the records that were not read yet:</p>
+      <pre class="cmd" tabindex="0">${unread.map(commandFor).join("\n")}</pre>`
+    }`;
 }
 
 // upTo: where the page's list begins, { offset } or { timeMs }, both inclusive; {} for the newest record.
@@ -85,8 +115,10 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
   const topics = useCall("ClusterStatusService/SearchTopics", { nameContains: target, max: 20 }, 0).data?.topics || [];
   const position = upTo.timeMs === undefined ? { latest: true } : { timestampMs: String(upTo.timeMs + 1) };
   const offsets = useOffsets(name, numbers, position);
-  const rows = offsets.rows?.map(row =>
-    ({ ...row, end: clamp(upTo.offset === undefined ? row.offset : upTo.offset + 1n, row.start, row.end) }));
+  const rows = offsets.rows?.map(row => ({
+    ...row,
+    end: clamp(upTo.offset === undefined ? row.offset : upTo.offset + 1n, row.start, row.end),
+  }));
   const counted = useCount({ topic: name, filter }, rows, !job);
   // Leaving the page must stop the job too.
   useEffect(() => () => control.abort(), []);
@@ -102,8 +134,8 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
     return STAYS;
   };
 
-  const base = `weir topic resend ${shell(name)} ${shell(target || "TARGET")}`
-    + (filter ? ` --filter ${shell(filter)}` : "");
+  const base =
+    `weir topic resend ${shell(name)} ${shell(target || "TARGET")}` + (filter ? ` --filter ${shell(filter)}` : "");
   const title = `Re-send records of ${name}`;
   const unavailable = html`<${Unavailable} failures=${offsets.failures} effect="left out"/>`;
   if (job) {
@@ -119,7 +151,9 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
     partition !== "" && `--partition ${partition}`,
     upTo.offset !== undefined && `--before ${upTo.offset + 1n}`,
     upTo.timeMs !== undefined && `--before-timestamp ${isoTime(upTo.timeMs + 1)}`,
-  ].filter(Boolean).join(" ");
+  ]
+    .filter(Boolean)
+    .join(" ");
   const isReady = !!rows?.length && !!target && target !== name && !(counted.isComplete && !counted.matched);
   return html`<${Dialog} title=${title} isReady=${isReady} command=${command} run=${run} onClose=${onClose}
       action=${counted.isComplete ? `Send ${several(counted.matched, "record")}` : "Send all matches"}>

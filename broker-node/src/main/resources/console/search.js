@@ -6,8 +6,11 @@ import { call } from "./api.js";
 export const CALLS_MAX = 5;
 
 // A FoundRecord of the API with its partition, and with the defaults that JSON leaves out.
-export const toMatch = (partition, found) =>
-  ({ partition, ...found, record: { offset: "0", timestampMs: "0", ...found.record } });
+export const toMatch = (partition, found) => ({
+  partition,
+  ...found,
+  record: { offset: "0", timestampMs: "0", ...found.record },
+});
 
 const timeOf = match => Number(match.record.timestampMs);
 
@@ -68,7 +71,7 @@ export class Finder {
   // left out and listed in `failures`.
   async search(limit, onProgress = () => {}) {
     this.stop();
-    const { signal } = this.control = new AbortController();
+    const { signal } = (this.control = new AbortController());
     const running = new Map();
     while (!signal.aborted) {
       const needed = this.settle(limit);
@@ -76,7 +79,10 @@ export class Finder {
       // Calls that are still running are awaited even if no longer needed, so that their failures are reported.
       if (!needed.length && !running.size) return;
       for (const cursor of needed.filter(each => !running.has(each)).slice(0, CALLS_MAX - running.size)) {
-        running.set(cursor, this.fetch(cursor, signal).finally(() => running.delete(cursor)));
+        running.set(
+          cursor,
+          this.fetch(cursor, signal).finally(() => running.delete(cursor)),
+        );
       }
       await Promise.race(running.values());
     }
@@ -103,14 +109,18 @@ export class Finder {
   async fetch(cursor, signal) {
     let response;
     try {
-      response = await call("FetchService/Search", {
-        topic: { name: this.topic },
-        partition: cursor.partition,
-        filter: this.filter,
-        beforeOffset: cursor.before,
-        maxRecords: this.perCall,
-        maxValueBytes: this.valueBytes,
-      }, signal);
+      response = await call(
+        "FetchService/Search",
+        {
+          topic: { name: this.topic },
+          partition: cursor.partition,
+          filter: this.filter,
+          beforeOffset: cursor.before,
+          maxRecords: this.perCall,
+          maxValueBytes: this.valueBytes,
+        },
+        signal,
+      );
     } catch (error) {
       if (!signal.aborted) cursor.error = error;
       return;

@@ -7,8 +7,14 @@ import { fromBase64, textOf, toBase64, toBytes } from "./bytes.js";
 import { shell } from "./words.js";
 
 // What a field holds: text, the bytes that were there, or none.
-const start = value => value === undefined ? { kind: "none", text: "" } : textOf(fromBase64(value)) === undefined ? { kind: "bytes", text: value } : { kind: "text", text: textOf(fromBase64(value)) };
-const encoded = ({ kind, text }) => kind === "none" ? undefined : kind === "bytes" ? text.trim() : toBase64(toBytes(text));
+const start = value =>
+  value === undefined
+    ? { kind: "none", text: "" }
+    : textOf(fromBase64(value)) === undefined
+      ? { kind: "bytes", text: value }
+      : { kind: "text", text: textOf(fromBase64(value)) };
+const encoded = ({ kind, text }) =>
+  kind === "none" ? undefined : kind === "bytes" ? text.trim() : toBase64(toBytes(text));
 
 function Field({ label, of, onChange, rows, none }) {
   return html`<label>${label} <select aria-label="${label}: what it is" value=${of.kind} onChange=${e => onChange({ ...of, kind: e.target.value })}><option value="text">text</option><option value="none">${none}</option><option value="bytes">bytes, as Base64</option></select>
@@ -16,14 +22,35 @@ function Field({ label, of, onChange, rows, none }) {
 }
 
 export function Send({ topic, record, partitions, onClose }) {
-  const isNew = record.offset === undefined, [key, setKey] = useState(isNew ? { kind: "none", text: "" } : start(record.key)), [value, setValue] = useState(isNew ? { kind: "text", text: "" } : start(record.value));
-  const [partition, setPartition] = useState(""), [headers, setHeaders] = useState((record.headers || []).map(each => [each.key || "", start(each.value)])), [sent, setSent] = useState();
+  const isNew = record.offset === undefined,
+    [key, setKey] = useState(isNew ? { kind: "none", text: "" } : start(record.key)),
+    [value, setValue] = useState(isNew ? { kind: "text", text: "" } : start(record.value));
+  const [partition, setPartition] = useState(""),
+    [headers, setHeaders] = useState((record.headers || []).map(each => [each.key || "", start(each.value)])),
+    [sent, setSent] = useState();
   const run = async () => {
-    const answer = await call("ProduceService/Append", { topic: { name: topic }, partition: partition === "" ? undefined : Number(partition), records: { records: [{ key: encoded(key), value: encoded(value), headers: headers.filter(([name]) => name).map(([name, of]) => ({ key: name, value: encoded(of) })) }] } });
+    const answer = await call("ProduceService/Append", {
+      topic: { name: topic },
+      partition: partition === "" ? undefined : Number(partition),
+      records: {
+        records: [
+          {
+            key: encoded(key),
+            value: encoded(value),
+            headers: headers.filter(([name]) => name).map(([name, of]) => ({ key: name, value: encoded(of) })),
+          },
+        ],
+      },
+    });
     setSent(answer.positions?.[0] || {});
     return STAYS;
   };
-  const options = [...key.kind === "text" ? ["--key", shell(key.text)] : [], ...value.kind === "none" ? ["--null-value ''"] : [], ...headers.filter(([name]) => name).map(([name, of]) => `--header ${shell(name + "=" + of.text)}`), ...partition === "" ? [] : ["--partition", partition]];
+  const options = [
+    ...(key.kind === "text" ? ["--key", shell(key.text)] : []),
+    ...(value.kind === "none" ? ["--null-value ''"] : []),
+    ...headers.filter(([name]) => name).map(([name, of]) => `--header ${shell(name + "=" + of.text)}`),
+    ...(partition === "" ? [] : ["--partition", partition]),
+  ];
   return html`<${Dialog} title=${isNew ? `Write to ${topic}` : `Send ${record.offset} again`} action=${sent ? "Write it again" : "Write it"} isDone=${!!sent} close=${sent ? "Close" : "Cancel"} run=${run} onClose=${onClose} command=${`printf '%s\\n' ${value.kind === "text" ? shell(value.text.slice(0, 60)) : "''"} | weir produce ${shell(topic)} ${options.join(" ")}`}>
     <${Field} label="Key" of=${key} onChange=${setKey} rows="1" none="none"/>
     <${Field} label="Value" of=${value} onChange=${setValue} rows="8" none="none: deletes the key"/>

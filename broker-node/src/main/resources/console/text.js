@@ -17,14 +17,17 @@ export const visible = text => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, c =
 
 // Splits a text into pieces, { text, tag }, so that the first of the search words is highlighted.
 function highlighted(text, words = "") {
-  const wanted = words.split(/[\s"]+/).filter(Boolean).map(word => word.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+  const wanted = words
+    .split(/[\s"]+/)
+    .filter(Boolean)
+    .map(word => word.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
   const hit = wanted.length ? new RegExp(wanted.join("|"), "i").exec(text) : null;
   if (!hit) return [{ text }];
   const end = hit.index + hit[0].length;
   return [{ text: text.slice(0, hit.index) }, { text: hit[0], tag: "mark" }, { text: text.slice(end) }];
 }
 
-const render = pieces => pieces.map(({ text, tag }) => tag ? html`<${tag}>${visible(text)}</>` : visible(text));
+const render = pieces => pieces.map(({ text, tag }) => (tag ? html`<${tag}>${visible(text)}</>` : visible(text)));
 
 const unquoted = text => text.replace(/^"(.*)"$/s, "$1");
 
@@ -69,8 +72,14 @@ export function line(text, words, isTruncated, payload = payloadOf(text)) {
     const plain = payload === undefined ? shown : shown.replace(/\}\s*$/, "");
     return render(highlighted(plain.length > 400 ? plain.slice(0, 400) + "…" : plain, words));
   }
-  return render(chosen.slice(0, PREVIEW_FIELDS).flatMap(({ path, value }) =>
-    [{ text: path.join("."), tag: "small" }, ...highlighted(` ${value.slice(0, 200)} `, words)]));
+  return render(
+    chosen
+      .slice(0, PREVIEW_FIELDS)
+      .flatMap(({ path, value }) => [
+        { text: path.join("."), tag: "small" },
+        ...highlighted(` ${value.slice(0, 200)} `, words),
+      ]),
+  );
 }
 
 // A JSON text with line breaks and indentation, as pieces; undefined if it is not JSON, or too large.
@@ -82,7 +91,7 @@ export function pretty(text, words) {
     const startsLine = previous?.text === "," || (previous?.kind === "open") !== (kind === "close");
     const indent = startsLine ? [{ text: "\n" }, { text: "  ".repeat(Math.min(depth, 40)) }] : [];
     if (kind === "name") return [...indent, { text: token, tag: "small" }];
-    return [...indent, ...kind === "value" ? highlighted(token, words) : [{ text: token === ":" ? ": " : token }]];
+    return [...indent, ...(kind === "value" ? highlighted(token, words) : [{ text: token === ":" ? ": " : token }])];
   });
 }
 
