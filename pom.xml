@@ -20,7 +20,7 @@
     <module>metadata-quorum</module>
     <module>client</module>
     <module>kafka-protocol</module>
-    <module>broker-rooms</module>
+    <module>broker-services</module>
     <module>broker-node</module>
     <module>packaging</module>
     <module>examples/java</module>
@@ -148,7 +148,7 @@
       </dependency>
       <dependency>
         <groupId>dev.weir</groupId>
-        <artifactId>broker-rooms</artifactId>
+        <artifactId>broker-services</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -10,4 +10,4 @@ ulimit -n 4096
 exec "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
     -Dslf4j.internal.verbosity=ERROR \
     -cp "$(ls broker-node/target/weir.jar broker-node/target/lib/*.jar | grep -v logback | paste -sd:)" \
-    benchmarks/src/main/java/dev/weir/benchmarks/ManyPartitions.java "$PWD/broker-node/target/weir" "${1:-10000}"
+    benchmarks/src/main/java/dev/weir/benchmarks/ManyPartitionsBenchmark.java "$PWD/broker-node/target/weir" "${1:-10000}"

@@ -60,4 +60,4 @@ dev=
 "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
     -Dslf4j.internal.verbosity=ERROR \
     -cp "$(ls broker-node/target/weir.jar broker-node/target/lib/*.jar | grep -v logback | paste -sd:)" \
-    benchmarks/src/main/java/dev/weir/benchmarks/StartToAck.java "$weir" 9
+    benchmarks/src/main/java/dev/weir/benchmarks/StartupTimeBenchmark.java "$weir" 9

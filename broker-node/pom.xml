@@ -43,7 +43,7 @@
     </dependency>
     <dependency>
       <groupId>dev.weir</groupId>
-      <artifactId>broker-rooms</artifactId>
+      <artifactId>broker-services</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.weir</groupId>
@@ -147,7 +147,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Kafka's client as programs have it: EachKafkaClientTest says why these. -->
+            <!-- Kafka's client as programs have it: KafkaClientVersionsTest says why these. -->
             <id>fetch-kafka-clients</id>
             <phase>process-test-resources</phase>
             <goals>

@@ -35,7 +35,7 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
-    <!-- Only a type in the signature of a negotiator: see WideFrames. -->
+    <!-- Only a type in the signature of a negotiator: see LargeHttp2Frames. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-core</artifactId>

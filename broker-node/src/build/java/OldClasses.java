@@ -13,46 +13,48 @@ import java.util.Map;
 final class OldClasses {
 
     /// Classes of a later version have stack maps.
-    private static final int MAJOR_VERSION_MIN = 50;
+    private static final int MIN_MAJOR_VERSION = 50;
 
-    private static final int MAJOR_VERSION_AT = 7;
-    private static final String ENDING = ".class";
+    private static final int MAJOR_VERSION_OFFSET = 7;
+    private static final String CLASS_SUFFIX = ".class";
 
     private OldClasses() {}
 
     /// Replaces the old ones.
     ///
     /// @param entries of a jar, by name
-    static void renew(Map<String, byte[]> entries) {
-        var known =
+    static void addStackMaps(Map<String, byte[]> entries) {
+        var resolver =
                 ClassHierarchyResolver.ofResourceParsing(
                                 type -> {
                                     var name = type.descriptorString();
                                     var bytes =
                                             entries.get(
-                                                    name.substring(1, name.length() - 1) + ENDING);
+                                                    name.substring(1, name.length() - 1)
+                                                            + CLASS_SUFFIX);
                                     return bytes == null ? null : new ByteArrayInputStream(bytes);
                                 })
                         .orElse(ClassHierarchyResolver.defaultResolver());
         var classes =
                 ClassFile.of(
                         StackMapsOption.GENERATE_STACK_MAPS,
-                        ClassFile.ClassHierarchyResolverOption.of(known));
+                        ClassFile.ClassHierarchyResolverOption.of(resolver));
         entries.replaceAll(
                 (name, bytes) ->
-                        name.endsWith(ENDING) && bytes[MAJOR_VERSION_AT] < MAJOR_VERSION_MIN
-                                ? renewed(classes, bytes)
+                        name.endsWith(CLASS_SUFFIX)
+                                        && bytes[MAJOR_VERSION_OFFSET] < MIN_MAJOR_VERSION
+                                ? withStackMaps(classes, bytes)
                                 : bytes);
     }
 
-    private static byte[] renewed(ClassFile classes, byte[] old) {
+    private static byte[] withStackMaps(ClassFile classes, byte[] old) {
         return classes.transformClass(
                 classes.parse(old),
                 ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL)
                         .andThen(
                                 (builder, element) -> {
                                     if (element instanceof ClassFileVersion) {
-                                        builder.withVersion(MAJOR_VERSION_MIN, 0);
+                                        builder.withVersion(MIN_MAJOR_VERSION, 0);
                                     } else {
                                         builder.with(element);
                                     }

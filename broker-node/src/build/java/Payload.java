@@ -32,7 +32,7 @@ import java.util.zip.ZipOutputStream;
 ///   good.
 final class Payload {
 
-    private static final LocalDateTime THEN = LocalDateTime.of(2026, 1, 1, 0, 0);
+    private static final LocalDateTime ENTRY_TIME = LocalDateTime.of(2026, 1, 1, 0, 0);
 
     private Payload() {}
 
@@ -41,7 +41,7 @@ final class Payload {
             case "merge" -> merge(Path.of(args[1]), Path.of(args[2]), Path.of(args[3]));
             case "settle" -> {
                 for (var cache : Arrays.asList(args).subList(1, args.length)) {
-                    settle(Path.of(cache));
+                    clearTimestamps(Path.of(cache));
                 }
             }
             default -> throw new IllegalArgumentException(args[0]);
@@ -54,7 +54,7 @@ final class Payload {
     private static final String VERSIONS = "META-INF/versions/";
 
     /// Names that libraries share, each with a text of its own.
-    private static final List<String> LEGAL =
+    private static final List<String> LEGAL_FILE_PREFIXES =
             List.of("LICENSE", "NOTICE", "DEPENDENCIES", "COPYING");
 
     /// Puts all libraries into one jar. The JVM keeps a table of the jars that it has open, by
@@ -70,12 +70,12 @@ final class Payload {
             entriesOf(jar).forEach((name, bytes) -> add(merged, name, bytes, jar));
         }
         moveNatives(merged, natives);
-        OldClasses.renew(merged);
+        OldClasses.addStackMaps(merged);
         try (var out = new ZipOutputStream(Files.newOutputStream(target))) {
             for (var entry : merged.entrySet()) {
-                var kept = new ZipEntry(entry.getKey());
-                kept.setTimeLocal(THEN);
-                out.putNextEntry(kept);
+                var zipEntry = new ZipEntry(entry.getKey());
+                zipEntry.setTimeLocal(ENTRY_TIME);
+                out.putNextEntry(zipEntry);
                 out.write(entry.getValue());
             }
         }
@@ -130,18 +130,18 @@ final class Payload {
     }
 
     private static boolean isWanted(String name) {
-        var isOfAJar =
+        var isJarMetadata =
                 name.equals(JarFile.MANIFEST_NAME)
                         || name.equals("META-INF/INDEX.LIST")
                         || name.endsWith("module-info.class")
                         || name.startsWith(VERSIONS)
                         || name.matches("META-INF/[^/]*\\.(SF|RSA|DSA|EC)");
-        return !isOfAJar && !isForeignLibrary(name);
+        return !isJarMetadata && !isForeignLibrary(name);
     }
 
     private static String nameOf(String name, Path jar) {
         var file = name.substring(name.lastIndexOf('/') + 1).toUpperCase(Locale.ROOT);
-        return LEGAL.stream().anyMatch(file::startsWith) && !file.endsWith(".CLASS")
+        return LEGAL_FILE_PREFIXES.stream().anyMatch(file::startsWith) && !file.endsWith(".CLASS")
                 ? "META-INF/legal/" + jar.getFileName() + "/" + name
                 : name;
     }
@@ -159,8 +159,8 @@ final class Payload {
         if (!path.endsWith(".so")) {
             return false;
         }
-        var isOurs = path.contains("x86_64") || path.contains("amd64");
-        return !isOurs
+        var isAmd64 = path.contains("x86_64") || path.contains("amd64");
+        return !isAmd64
                 || List.of("freebsd", "musl", "android", "sunos", "aix").stream()
                         .anyMatch(path::contains);
     }
@@ -204,12 +204,14 @@ final class Payload {
 
     /// The only bytes that differ between two archives made of the same classes are the times in
     /// the soft references among their objects. They become zero, and the checksums follow.
-    private static void settle(Path file) throws IOException {
+    private static void clearTimestamps(Path file) throws IOException {
         var archive = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
         var headerSize = archive.getInt(HEADER_SIZE);
         var regions = regions(archive, headerSize);
-        var times = times(archive, regions.stream().filter(Region::holdsObjects).toList());
-        var jars = jars(archive, regions, file.toAbsolutePath().getParent());
+        var times =
+                referenceTimePositions(
+                        archive, regions.stream().filter(Region::holdsObjects).toList());
+        var jars = jarTimePositions(archive, regions, file.toAbsolutePath().getParent());
         if (times.isEmpty()
                 || jars.isEmpty()
                 || headerCrc(archive, headerSize) != archive.getInt(HEADER_CRC)) {
@@ -239,22 +241,22 @@ final class Payload {
 
     /// The times of the jars that the archive was made from; empty unless all are found. The JVM
     /// refuses the archive when a jar has another time. The size, which it compares too, stays.
-    private static List<Integer> jars(ByteBuffer archive, List<Region> regions, Path image)
-            throws IOException {
+    private static List<Integer> jarTimePositions(
+            ByteBuffer archive, List<Region> regions, Path image) throws IOException {
         var found = new ArrayList<Integer>();
         for (var name : JARS) {
             var jar = image.resolve(name);
             var modified = Files.getLastModifiedTime(jar).to(TimeUnit.SECONDS);
             var size = Files.size(jar);
-            var places = longsBetween(archive, regions, modified, modified);
-            places.removeIf(
+            var positions = longsBetween(archive, regions, modified, modified);
+            positions.removeIf(
                     at ->
                             archive.getLong(at + SIZE_OF_JAR) != size
                                     || archive.get(at + CHECKS_TIME_OF_JAR) != 1);
-            if (places.size() != 1) {
+            if (positions.size() != 1) {
                 return List.of();
             }
-            found.addAll(places);
+            found.addAll(positions);
         }
         return found;
     }
@@ -280,7 +282,7 @@ final class Payload {
 
     /// Where soft references hold a time of the last minutes, and the one place where their class
     /// holds the time of the last collection; empty when that is not clear.
-    private static List<Integer> times(ByteBuffer archive, List<Region> regions) {
+    private static List<Integer> referenceTimePositions(ByteBuffer archive, List<Region> regions) {
         var now = System.nanoTime() / 1_000_000;
         var candidates = longsBetween(archive, regions, now - RECENT_MS, now);
         var byHeader = new HashMap<Long, List<Integer>>();
@@ -297,34 +299,39 @@ final class Payload {
         // strings look like times too, now and then.
         byHeader.entrySet()
                 .removeIf(
-                        of ->
-                                2 * of.getValue().size()
-                                        <= longsBetween(archive, regions, of.getKey(), of.getKey())
+                        entry ->
+                                2 * entry.getValue().size()
+                                        <= longsBetween(
+                                                        archive,
+                                                        regions,
+                                                        entry.getKey(),
+                                                        entry.getKey())
                                                 .size());
-        var most =
-                byHeader.entrySet().stream().max(Comparator.comparing(of -> of.getValue().size()));
-        if (most.isEmpty()) {
+        var largest =
+                byHeader.entrySet().stream()
+                        .max(Comparator.comparing(entry -> entry.getValue().size()));
+        if (largest.isEmpty()) {
             return List.of();
         }
         // Most are of the class itself; what is older than all of these, or later than the last
         // collection, only looks like a time.
-        var first = most.get().getValue().stream().mapToLong(archive::getLong).min().getAsLong();
-        var softReference = (most.get().getKey() >>> CLASS_IN_HEADER) << CLASS_ALIGNMENT;
-        var ofTheClass = longsBetween(archive, regions, first, now);
-        byHeader.values().forEach(ofTheClass::removeAll);
-        ofTheClass.removeIf(at -> !isInMirror(archive, at, softReference));
-        if (ofTheClass.size() != 1) {
+        var first = largest.get().getValue().stream().mapToLong(archive::getLong).min().getAsLong();
+        var softReference = (largest.get().getKey() >>> CLASS_IN_HEADER) << CLASS_ALIGNMENT;
+        var timePositions = longsBetween(archive, regions, first, now);
+        byHeader.values().forEach(timePositions::removeAll);
+        timePositions.removeIf(at -> !isInMirror(archive, at, softReference));
+        if (timePositions.size() != 1) {
             return List.of();
         }
-        var last = archive.getLong(ofTheClass.getFirst());
+        var last = archive.getLong(timePositions.getFirst());
         for (var found : byHeader.values()) {
             for (var at : found) {
                 if (archive.getLong(at) >= first && archive.getLong(at) <= last) {
-                    ofTheClass.add(at);
+                    timePositions.add(at);
                 }
             }
         }
-        return ofTheClass;
+        return timePositions;
     }
 
     /// Whether a class is named shortly before: its statics follow its address.

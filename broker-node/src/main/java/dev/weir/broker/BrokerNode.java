@@ -1,42 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.StopOrder.Part;
-import dev.weir.broker.admin.LocalStorage;
+import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.admin.LocalNodeStorage;
 import dev.weir.broker.admin.RetentionMonitor;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
-import dev.weir.broker.config.Voter;
-import dev.weir.broker.controller.ProcessIdentity;
+import dev.weir.broker.config.VoterConfig;
+import dev.weir.broker.controller.IncarnationProbe;
 import dev.weir.broker.dns.PeerNameRefresher;
-import dev.weir.broker.group.GroupCoordinators;
+import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ServerIdentity;
-import dev.weir.broker.grpc.fetch.CopyReads;
-import dev.weir.broker.lifecycle.ClusterMembership;
-import dev.weir.broker.lifecycle.ControllerRequests;
-import dev.weir.broker.lifecycle.DuplicateMarker;
+import dev.weir.broker.grpc.fetch.RepairFetcher;
+import dev.weir.broker.lifecycle.BrokerLifecycleManager;
+import dev.weir.broker.lifecycle.ControllerRequestRelay;
+import dev.weir.broker.lifecycle.DataRollbackDetector;
+import dev.weir.broker.lifecycle.DuplicateNodeMarker;
 import dev.weir.broker.lifecycle.GcMonitor;
-import dev.weir.broker.lifecycle.OlderCopyDetector;
 import dev.weir.broker.lifecycle.RegistrationException;
-import dev.weir.broker.lifecycle.WorkAge;
+import dev.weir.broker.lifecycle.StallMonitor;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.logging.Logging;
-import dev.weir.broker.metadata.AssignedOffset;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.FileConfigReporter;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.ProducerIds;
-import dev.weir.broker.metadata.ReplicaAssigner;
+import dev.weir.broker.metadata.ProducerIdAllocator;
+import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.problem.NodeProblems;
 import dev.weir.broker.problem.RejectedRegistrations;
-import dev.weir.broker.replication.LateLinks;
+import dev.weir.broker.replication.DeferredReplicaLinks;
 import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.HaltCallback;
@@ -86,29 +86,29 @@ public final class BrokerNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerNode.class);
 
     /// Beyond the time that leaders may take to move, for the answer.
-    private static final long MOVE_GRACE_MS = 1_000;
+    private static final long CONTROLLED_SHUTDOWN_GRACE_MS = 1_000;
 
     private final BrokerConfig config;
     private final HaltCallback halt;
-    private final NodeState state = new NodeState();
+    private final NodeReadiness state = new NodeReadiness();
     private final NodeMetrics metrics = new NodeMetrics();
-    private final AssignedOffset followed = new AssignedOffset();
+    private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
     private final NodeProblems problems = new NodeProblems();
     private final GcMonitor gc = new GcMonitor();
-    private final StopOrder parts = new StopOrder();
-    private final NodeServices.Budgets budgets;
+    private final ShutdownSequence shutdown = new ShutdownSequence();
+    private final ServiceWiring.Budgets budgets;
 
     private @Nullable EventLoops eventLoops;
     private @Nullable GrpcServer server;
-    private @Nullable NodeServices services;
-    private @Nullable ClusterMembership membership;
+    private @Nullable ServiceWiring services;
+    private @Nullable BrokerLifecycleManager membership;
     private @Nullable PartitionRegistry partitions;
     private volatile boolean hasStartFailed;
 
     private BrokerNode(BrokerConfig config, HaltCallback halt) {
         this.config = config;
         this.halt = halt;
-        this.budgets = NodeServices.Budgets.of(MemoryShares.of(config));
+        this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
     }
 
     /// Starts a node whose process ends when its metadata fails.
@@ -145,17 +145,17 @@ public final class BrokerNode implements AutoCloseable {
             BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
         BrokerNode node = null;
         try {
-            StartErrors.requireWritable(config.dataDir());
-            DuplicateMarker.requireAbsent(config.dataDir());
+            StartupErrors.requireWritable(config.dataDir());
+            DuplicateNodeMarker.requireAbsent(config.dataDir());
             LoopbackCheck.run(config);
-            node = new BrokerNode(Settings.identified(config), halt);
+            node = new BrokerNode(ComponentConfigs.withClusterId(config), halt);
             node.open(opener);
             return node;
         } catch (RuntimeException e) {
             if (node != null) {
-                node.abandon();
+                node.closeAfterFailedStart();
             }
-            throw StartErrors.explain(e);
+            throw StartupErrors.explain(e);
         }
     }
 
@@ -183,94 +183,97 @@ public final class BrokerNode implements AutoCloseable {
     @Override
     public synchronized void close() {
         synchronized (state) {
-            if (state.stage() == NodeState.Stage.STOPPING) {
+            if (state.stage() == NodeReadiness.Stage.STOPPING) {
                 return;
             }
-            state.advance(NodeState.Stage.STOPPING);
+            state.advance(NodeReadiness.Stage.STOPPING);
         }
         LOG.info("stopping");
-        required(server).serving(false);
-        moveLeaders();
+        required(server).setServing(false);
+        transferLeaderships();
         required(services).streams().stopAll();
         required(server).stop(config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS));
-        parts.closeAll();
+        shutdown.closeAll();
         LOG.info("stopped");
     }
 
     private void open(DirectoryOpener opener) {
-        parts.add(Part.METERS, metrics::close);
-        var links = new LateLinks();
-        var requests = new ControllerRequests();
-        var ports = new PartitionPorts(links, requests, this::held);
+        shutdown.add(Component.METERS, metrics::close);
+        var links = new DeferredReplicaLinks();
+        var requests = new ControllerRequestRelay();
+        var ports = new PartitionPorts(links, requests, this::onReplicationBytesHeld);
         var data =
                 DataDirectories.open(
-                        Settings.dataDirectory(config),
-                        config.logDirs(),
+                        ComponentConfigs.dataDirectory(config),
+                        config.extraDataDirs(),
                         new DirectoryPorts(ports, requests::directoryFailed),
                         opener);
-        parts.add(Part.DATA, data::close);
+        shutdown.add(Component.DATA, data::close);
         partitions = data.partitions();
         data.observeFlushes(metrics::flushed);
         var loops = EventLoops.start(config.workerThreads());
         eventLoops = loops;
-        parts.add(Part.EVENT_LOOPS, loops::close);
-        var metadata = metadata(loops);
+        shutdown.add(Component.EVENT_LOOPS, loops::close);
+        var metadata = startMetadata(loops);
         var source = metadata.source();
         var pauses = PauseDetector.instance();
         // Appends are written by both: on a disk that hangs they stand still first.
-        var workAge =
-                new WorkAge(
-                        loops.eachWorker(),
+        var stallMonitor =
+                new StallMonitor(
+                        loops.workerLoops(),
                         data.workers(),
                         () -> pauses.withoutPauses(data.oldestFlushMs()),
                         () -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()));
-        metadata.watchWork(workAge, workAge::deafMs);
+        metadata.monitorStalls(stallMonitor, stallMonitor::eventLoopStallMs);
         problems.addSource(metadata::divergence);
         problems.addSource(metadata::loopbackVoter);
         problems.addSource(metadata::duplicate);
-        state.reportObstacleFrom(metadata::startObstacle);
+        state.setStartupBlockerSource(metadata::startBlocker);
         warnIfOlderCopy(data, metadata);
         var loop = loops.workers().next();
-        var replication = replication(data, links, metadata.channels(), loop);
-        links.readFrom(new CopyReads(forwarding(metadata.channels(), replication))::read);
+        var replication = startReplication(data, links, metadata.channels(), loop);
+        links.setReader(new RepairFetcher(peerChannels(metadata.channels(), replication))::read);
         NodeGauges.register(
-                metrics, new NodeGauges.Sources(state, data, source, followed, workAge, gc));
+                metrics,
+                new NodeGauges.Sources(state, data, source, assignedOffset, stallMonitor, gc));
         var retention = new RetentionMonitor(config, data, problems);
         services =
-                services(
+                createServices(
                         data,
                         retention,
                         source,
-                        forwarding(metadata.channels(), replication),
-                        workAge);
-        parts.add(Part.SERVICES, services::close);
+                        peerChannels(metadata.channels(), replication),
+                        stallMonitor);
+        shutdown.add(Component.SERVICES, services::close);
         NodeGauges.registerBudgets(metrics, services.budgets());
-        parts.add(Part.PEER_NAMES, PeerNameRefresher.start(source));
-        var watch = new ProcessWatch(loop, replication::follow);
-        parts.add(Part.PROCESS_WATCH, source.subscribe(watch)::close);
+        shutdown.add(Component.PEER_NAMES, PeerNameRefresher.start(source));
+        var incarnationWatcher = new IncarnationWatcher(loop, replication::updateIncarnations);
+        shutdown.add(Component.INCARNATION_WATCHER, source.subscribe(incarnationWatcher)::close);
         var internal = internalServices(metadata, services, replication);
-        internal.add(identity(data, metadata));
-        listen(loops, internal, services, source, workAge);
-        membership = join(data, retention, metadata, workAge, requests);
-        var _ = membership.live().thenRun(this::ready);
+        internal.add(identityService(data, metadata));
+        listen(loops, internal, services, source, stallMonitor);
+        membership = join(data, retention, metadata, stallMonitor, requests);
+        var _ = membership.live().thenRun(this::onReady);
     }
 
     private void listen(
             EventLoops loops,
-            List<ServerServiceDefinition> forNodes,
-            NodeServices forClients,
+            List<ServerServiceDefinition> internalServices,
+            ServiceWiring clientServices,
             MetadataSource source,
-            WorkAge workAge) {
+            StallMonitor stallMonitor) {
         var listeners = new NodeListeners(config, loops, state, metrics);
-        parts.add(Part.INTERNAL_LISTENER, listeners.forNodes(forNodes, forClients)::close);
+        shutdown.add(
+                Component.INTERNAL_LISTENER,
+                listeners.openInternalListener(internalServices, clientServices)::close);
         listeners
-                .forScrapes(workAge::areEventLoopsStalled)
-                .ifPresent(endpoint -> parts.add(Part.METRICS_ENDPOINT, endpoint::close));
+                .openMetricsEndpoint(stallMonitor::areEventLoopsStalled)
+                .ifPresent(endpoint -> shutdown.add(Component.METRICS_ENDPOINT, endpoint::close));
         listeners
-                .forBrowsers(forClients, source)
-                .ifPresent(console -> parts.add(Part.CONSOLE, console::close));
-        server = listeners.forClients(forClients);
-        parts.add(Part.LISTENER, server::close);
+                .openConsole(clientServices, source)
+                .ifPresent(console -> shutdown.add(Component.CONSOLE, console::close));
+        server = listeners.openClientListener(clientServices);
+        shutdown.add(Component.LISTENER, server::close);
     }
 
     /// The subscription ends with the metadata.
@@ -285,38 +288,39 @@ public final class BrokerNode implements AutoCloseable {
                                 config.dataDir());
                     }
                 };
-        var start = data.start();
+        var start = data.startupState();
         var detector =
-                new OlderCopyDetector(config.nodeId(), start.incarnation(), start.users(), warn);
+                new DataRollbackDetector(
+                        config.nodeId(), start.incarnation(), start.recentIncarnations(), warn);
         var _ = metadata.source().subscribe(detector);
     }
 
-    private NodeMetadata metadata(EventLoops loops) {
+    private NodeMetadata startMetadata(EventLoops loops) {
         var metadata =
-                config.isOutsideOfQuorum()
-                        ? new FedMetadata(config, loops)
-                        : VotingMetadata.start(config, loops, metrics.registry(), halt);
-        parts.add(Part.METADATA, metadata::close);
-        parts.add(Part.LEADERSHIP, metadata::handOver);
+                config.isObserver()
+                        ? new ObserverMetadata(config, loops)
+                        : VoterMetadata.start(config, loops, metrics.registry(), halt);
+        shutdown.add(Component.METADATA, metadata::close);
+        shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
         return metadata;
     }
 
     /// What other nodes may call.
     private static List<ServerServiceDefinition> internalServices(
-            NodeMetadata metadata, NodeServices clientServices, ReplicationTransport replication) {
+            NodeMetadata metadata, ServiceWiring clientServices, ReplicationTransport replication) {
         var internal = new ArrayList<>(clientServices.forwardedServices());
         internal.addAll(metadata.services());
         internal.add(replication.service());
         return internal;
     }
 
-    private ServerServiceDefinition identity(DataDirectories data, NodeMetadata metadata) {
+    private ServerServiceDefinition identityService(DataDirectories data, NodeMetadata metadata) {
         var identity =
-                new ProcessIdentity(
-                        data.start().incarnation(),
-                        Settings.endpoint(config.internalAdvertisedAddress()),
+                new IncarnationProbe(
+                        data.startupState().incarnation(),
+                        ComponentConfigs.endpoint(config.internalAdvertisedAddress()),
                         metadata.channels()::open);
-        metadata.identifyWith(identity);
+        metadata.setIdentityProbe(identity);
         problems.addSource(
                 () ->
                         metadata.lastRejection()
@@ -329,17 +333,24 @@ public final class BrokerNode implements AutoCloseable {
         return identity.bindService();
     }
 
-    private ReplicationTransport replication(
-            DataDirectories data, LateLinks links, NodeChannels channels, EventLoop loop) {
+    private ReplicationTransport startReplication(
+            DataDirectories data,
+            DeferredReplicaLinks links,
+            NodeChannels channels,
+            EventLoop loop) {
         var transport =
-                ReplicationSetup.start(
-                        config, data, links, new ReplicationSetup.Net(channels, loop), metrics);
-        parts.add(Part.REPLICATION, transport::close);
+                ReplicationTransportFactory.start(
+                        config,
+                        data,
+                        links,
+                        new ReplicationTransportFactory.Network(channels, loop),
+                        metrics);
+        shutdown.add(Component.REPLICATION, transport::close);
         return transport;
     }
 
     /// Bytes of clients' records that other nodes are still to be sent.
-    private void held(long bytes) {
+    private void onReplicationBytesHeld(long bytes) {
         if (bytes > 0) {
             budgets.clients().produce().charge(bytes);
         } else if (budgets.clients().produce().discharge(-bytes)) {
@@ -347,47 +358,47 @@ public final class BrokerNode implements AutoCloseable {
         }
     }
 
-    private NodeServices services(
+    private ServiceWiring createServices(
             DataDirectories data,
             RetentionMonitor retention,
             MetadataSource metadata,
             PeerChannels peers,
-            WorkAge workAge) {
-        var incarnation = data.start().incarnation();
+            StallMonitor stallMonitor) {
+        var incarnation = data.startupState().incarnation();
         var producerIds =
-                new ProducerIds(
+                new ProducerIdAllocator(
                         metadata.gateway(), config.nodeId(), incarnation, Duration.ofSeconds(5));
-        var groupMemory = MemoryShares.forGroups();
+        var groupMemory = MemoryLimits.forGroups();
         NodeGauges.registerGroups(metrics, groupMemory);
         var groups =
-                new GroupCoordinators(
+                new GroupCoordinator(
                         config.nodeId(),
                         metadata,
                         data.partitions(),
-                        Settings.groups(config),
+                        ComponentConfigs.groups(config),
                         groupMemory,
                         data.clock()::mayExpire);
-        parts.add(Part.GROUPS, groups::close);
+        shutdown.add(Component.GROUPS, groups::close);
         var identity =
                 new ServerIdentity(
                         config.clusterId(),
                         config.nodeId(),
-                        Build.version(),
-                        Build.commit(),
+                        BuildInfo.version(),
+                        BuildInfo.commit(),
                         data.clock());
-        return new NodeServices(
-                Settings.limits(config),
+        return new ServiceWiring(
+                ComponentConfigs.limits(config),
                 budgets,
-                new NodeServices.Parts(
+                new ServiceWiring.Dependencies(
                         config,
                         identity,
                         metadata,
                         peers,
                         data.partitions(),
-                        new LocalStorage(data, retention::checkOrphans),
-                        followed,
+                        new LocalNodeStorage(data, retention::checkOrphans),
+                        assignedOffset,
                         data::oldestFlushMs,
-                        workAge,
+                        stallMonitor,
                         problems,
                         gc::isOverloaded,
                         producerIds,
@@ -396,103 +407,106 @@ public final class BrokerNode implements AutoCloseable {
                         metrics));
     }
 
-    private static PeerChannels forwarding(
+    private static PeerChannels peerChannels(
             NodeChannels channels, ReplicationTransport replication) {
         return new PeerChannels() {
             @Override
-            public Optional<Channel> to(int nodeId) {
+            public Optional<Channel> channelTo(int nodeId) {
                 return channels.internal(nodeId, NodeChannels.Purpose.FORWARD)
                         .map(Channel.class::cast);
             }
 
             @Override
-            public boolean isLost(int nodeId) {
-                return replication.isLost(nodeId);
+            public boolean isDisconnected(int nodeId) {
+                return replication.isDisconnected(nodeId);
             }
         };
     }
 
     /// Begins to become a live broker of the cluster: registered, its partitions open, unfenced.
-    private ClusterMembership join(
+    private BrokerLifecycleManager join(
             DataDirectories data,
             RetentionMonitor retention,
             NodeMetadata metadata,
-            WorkAge workAge,
-            ControllerRequests requests) {
+            StallMonitor stallMonitor,
+            ControllerRequestRelay requests) {
         var source = metadata.source();
-        var joined = new CompletableFuture<ClusterMembership>();
+        var joined = new CompletableFuture<BrokerLifecycleManager>();
         var reporter =
                 new FileConfigReporter(
                         source.gateway(),
                         config.nodeId(),
-                        config.quorumVoters().stream().map(Voter::nodeId).toList(),
+                        config.quorumVoters().stream().map(VoterConfig::nodeId).toList(),
                         config.dynamicDefaults());
-        parts.add(Part.CONFIG_REPORTER, reporter::close);
+        shutdown.add(Component.CONFIG_REPORTER, reporter::close);
         Consumer<ClusterImage> onApplied =
                 image -> {
                     retention.onImage(image);
                     reporter.onImage(image);
                 };
         var feed =
-                new ReplicaFeed(
+                new ReplicaMetadataPublisher(
                         source,
                         fromOffset ->
-                                follower(data, fromOffset, onApplied, joined.join()::followed),
+                                replicaAssigner(
+                                        data, fromOffset, onApplied, joined.join()::onImageApplied),
                         halt);
-        parts.add(Part.FEED, feed::close);
+        shutdown.add(Component.METADATA_PUBLISHER, feed::close);
         var settings =
-                LifecycleSettings.DEFAULT.withHeartbeatMs(
+                LifecycleSettings.DEFAULT.withHeartbeatIntervalMs(
                         config.get(BrokerConfigKey.BROKER_HEARTBEAT_INTERVAL_MS));
         var joining =
-                new ClusterMembership(
-                        new BrokerLifecycle(settings, Settings.registration(config, data.start())),
-                        new ClusterMembership.Node(
+                new BrokerLifecycleManager(
+                        new BrokerLifecycle(
+                                settings,
+                                ComponentConfigs.registration(config, data.startupState())),
+                        new BrokerLifecycleManager.BrokerContext(
                                 config.nodeId(),
-                                data.start().incarnation(),
+                                data.startupState().incarnation(),
                                 source.gateway(),
                                 data.partitions(),
-                                followed::offset,
-                                workAge,
-                                workAge::deafMs,
-                                () -> data.clock().doubt().isPresent(),
+                                assignedOffset::offset,
+                                stallMonitor,
+                                stallMonitor::eventLoopStallMs,
+                                () -> data.clock().anomaly().isPresent(),
                                 gc::pressure,
                                 offset -> {
-                                    data.registered(offset);
-                                    feed.begin(offset);
+                                    data.onRegistered(offset);
+                                    feed.start(offset);
                                 },
                                 metadata::describe,
                                 reason -> halt.halt(reason, null)));
-        parts.add(Part.MEMBERSHIP, joining::close);
+        shutdown.add(Component.MEMBERSHIP, joining::close);
         joined.complete(joining);
         joining.start(requests);
         return joining;
     }
 
-    private ReplicaAssigner follower(
+    private ReplicaAssignmentApplier replicaAssigner(
             DataDirectories data,
             long fromOffset,
             Consumer<ClusterImage> onApplied,
-            Consumer<ClusterImage> onFollowed) {
-        return new ReplicaAssigner(
+            Consumer<ClusterImage> onAssigned) {
+        return new ReplicaAssignmentApplier(
                 config.nodeId(),
                 config.dynamicDefaults(),
                 data.partitions(),
                 fromOffset,
                 image -> {
                     onApplied.accept(image);
-                    followed.advance(image.offset());
-                    onFollowed.accept(image);
+                    assignedOffset.advance(image.offset());
+                    onAssigned.accept(image);
                 });
     }
 
-    private void ready() {
+    private void onReady() {
         synchronized (state) {
-            if (state.stage() != NodeState.Stage.STARTING) {
+            if (state.stage() != NodeReadiness.Stage.STARTING) {
                 return;
             }
-            state.advance(NodeState.Stage.READY);
+            state.advance(NodeReadiness.Stage.READY);
         }
-        required(server).serving(true);
+        required(server).setServing(true);
         LOG.atInfo()
                 .addKeyValue("brokerId", config.nodeId())
                 .addKeyValue("address", config.advertisedAddress())
@@ -507,13 +521,16 @@ public final class BrokerNode implements AutoCloseable {
         try {
             required(membership).live().join();
         } catch (CompletionException | CancellationException e) {
-            hasStartFailed = state.stage() != NodeState.Stage.STOPPING;
-            var cause = e.getCause() instanceof RuntimeException known ? known : e;
+            hasStartFailed = state.stage() != NodeReadiness.Stage.STOPPING;
+            var cause =
+                    e.getCause() instanceof RuntimeException runtimeException
+                            ? runtimeException
+                            : e;
             if (cause instanceof RegistrationException rejected && rejected.isDuplicate()) {
-                cause = DuplicateMarker.write(config.dataDir(), rejected);
+                cause = DuplicateNodeMarker.write(config.dataDir(), rejected);
             }
             close();
-            throw StartErrors.explain(cause);
+            throw StartupErrors.explain(cause);
         }
     }
 
@@ -523,14 +540,14 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     /// Other nodes take over what this one leads, while its streams are still up.
-    private void moveLeaders() {
+    private void transferLeaderships() {
         long waitMs = config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS);
         long startNs = System.nanoTime();
         try {
             var _ =
                     required(membership)
                             .stop(waitMs)
-                            .get(waitMs + MOVE_GRACE_MS, TimeUnit.MILLISECONDS);
+                            .get(waitMs + CONTROLLED_SHUTDOWN_GRACE_MS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
             LOG.warn("The controlled shutdown did not finish: {}", e.toString());
         } catch (InterruptedException e) {
@@ -540,13 +557,13 @@ public final class BrokerNode implements AutoCloseable {
                 "Waited {} ms for the controller to move leaderships; this node still leads {}"
                         + " partitions",
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs),
-                required(partitions).all().stream().filter(Partition::leads).count());
+                required(partitions).all().stream().filter(Partition::isLeader).count());
     }
 
-    private void abandon() {
-        state.advance(NodeState.Stage.STOPPING);
+    private void closeAfterFailedStart() {
+        state.advance(NodeReadiness.Stage.STOPPING);
         try {
-            parts.closeAll();
+            shutdown.closeAll();
         } catch (RuntimeException e) {
             LOG.warn("a part did not close after the failed start", e);
         }

@@ -11,8 +11,8 @@ import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.survey.DiskSpace;
-import dev.weir.broker.survey.core.NodeReport.Directory;
+import dev.weir.broker.status.DiskSpaceReader;
+import dev.weir.broker.status.core.NodeReport.Directory;
 
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -36,13 +36,16 @@ final class ClusterGauges {
 
     private final MetadataSource metadata;
     private final HealthService service;
-    private final DiskSpace disks;
+    private final DiskSpaceReader disks;
     private final MultiGauge findings;
     private volatile Optional<ClusterHealth> health = Optional.empty();
     private volatile Optional<Directory> fullest = Optional.empty();
 
     private ClusterGauges(
-            MetadataSource metadata, HealthService service, DiskSpace disks, MultiGauge findings) {
+            MetadataSource metadata,
+            HealthService service,
+            DiskSpaceReader disks,
+            MultiGauge findings) {
         this.metadata = metadata;
         this.service = service;
         this.disks = disks;
@@ -50,7 +53,10 @@ final class ClusterGauges {
     }
 
     static void register(
-            NodeMetrics metrics, MetadataSource metadata, HealthService service, DiskSpace disks) {
+            NodeMetrics metrics,
+            MetadataSource metadata,
+            HealthService service,
+            DiskSpaceReader disks) {
         var findings = metrics.multiGauge(NodeMetric.CLUSTER_FINDINGS);
         new ClusterGauges(metadata, service, disks, findings).bind(metrics);
     }
@@ -66,11 +72,11 @@ final class ClusterGauges {
                 metrics,
                 NodeMetric.CLUSTER_SPARE_VOTERS,
                 () -> quorum().map(QuorumHealth::spareVoters));
-        gauge(metrics, NodeMetric.CLUSTER_LEADERLESS, () -> counts().map(Counts::leaderless));
-        gauge(metrics, NodeMetric.CLUSTER_BELOW_MINIMUM, () -> counts().map(Counts::belowMinimum));
+        gauge(metrics, NodeMetric.CLUSTER_OFFLINE, () -> counts().map(Counts::offline));
+        gauge(metrics, NodeMetric.CLUSTER_UNDER_MIN_ISR, () -> counts().map(Counts::underMinIsr));
         gauge(metrics, NodeMetric.CLUSTER_OUT_OF_SYNC, () -> counts().map(Counts::outOfSync));
-        gauge(metrics, NodeMetric.CLUSTER_ABSENT, () -> counts().map(Counts::fencedNodes));
-        gauge(metrics, NodeMetric.GROUP_BEHIND, () -> lag().map(known -> known.maxMs() / 1_000.0));
+        gauge(metrics, NodeMetric.CLUSTER_FENCED, () -> counts().map(Counts::fencedNodes));
+        gauge(metrics, NodeMetric.GROUP_MAX_LAG, () -> lag().map(known -> known.maxMs() / 1_000.0));
         gauge(metrics, NodeMetric.GROUPS_FALLING_BEHIND, () -> lag().map(Lag::growingGroups));
         gauge(metrics, NodeMetric.STORAGE_FREE, () -> fullest.map(Directory::freeBytes));
         gauge(metrics, NodeMetric.STORAGE_SIZE, () -> fullest.map(Directory::totalBytes));

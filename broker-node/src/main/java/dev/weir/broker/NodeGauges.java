@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.group.core.GroupMemory;
+import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.logging.Logging;
-import dev.weir.broker.metadata.AssignedOffset;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.DataDirectories;
-import dev.weir.replica.storage.Scrubber;
+import dev.weir.replica.storage.LogScrubber;
 
 import java.util.Collection;
 import java.util.List;
@@ -28,62 +28,68 @@ final class NodeGauges {
 
     /// Where the values are.
     record Sources(
-            NodeState state,
+            NodeReadiness state,
             DataDirectories data,
             MetadataSource metadata,
-            AssignedOffset followed,
-            LongSupplier workAgeMs,
+            AppliedOffsetTracker assignedOffset,
+            LongSupplier stallMs,
             GcMonitor gc) {}
 
-    static void register(NodeMetrics metrics, Sources from) {
+    static void register(NodeMetrics metrics, Sources sources) {
         metrics.gauge(
-                NodeMetric.NODE_READY, () -> from.state.stage() == NodeState.Stage.READY ? 1 : 0);
+                NodeMetric.NODE_READY,
+                () -> sources.state.stage() == NodeReadiness.Stage.READY ? 1 : 0);
         metrics.gauge(
-                NodeMetric.CLOCK_UNRELIABLE, () -> from.data.clock().doubt().isPresent() ? 1 : 0);
-        metrics.gauge(NodeMetric.GC_OVERLOADED, () -> from.gc.isOverloaded() ? 1 : 0);
+                NodeMetric.CLOCK_UNRELIABLE,
+                () -> sources.data.clock().anomaly().isPresent() ? 1 : 0);
+        metrics.gauge(NodeMetric.GC_OVERLOADED, () -> sources.gc.isOverloaded() ? 1 : 0);
         metrics.count(NodeMetric.LOGGING_DROPPED, Logging::droppedLines);
-        metrics.gauge(NodeMetric.FLUSH_OLDEST, () -> from.data.oldestFlushMs() / 1_000.0);
-        metrics.gauge(NodeMetric.WORK_OLDEST, () -> from.workAgeMs.getAsLong() / 1_000.0);
-        metrics.gauge(NodeMetric.DIRECTORY_FAILED, from.data::failed);
-        metrics.gauge(NodeMetric.OPEN_FILES, from.data::openFiles);
-        metrics.count(NodeMetric.PARTITION_COMMITTED_CUTS, from.data::committedCuts);
-        registerScrubs(metrics, from.data.scrubbers());
-        metrics.gauge(NodeMetric.PARTITIONS, () -> from.data.partitions().all().size());
+        metrics.gauge(NodeMetric.FLUSH_OLDEST, () -> sources.data.oldestFlushMs() / 1_000.0);
+        metrics.gauge(NodeMetric.WORK_OLDEST, () -> sources.stallMs.getAsLong() / 1_000.0);
+        metrics.gauge(NodeMetric.DIRECTORY_FAILED, sources.data::failedCount);
+        metrics.gauge(NodeMetric.OPEN_FILES, sources.data::openFiles);
+        metrics.count(
+                NodeMetric.PARTITION_COMMITTED_TRUNCATIONS, sources.data::committedTruncations);
+        registerScrubs(metrics, sources.data.scrubbers());
+        metrics.gauge(NodeMetric.PARTITIONS, () -> sources.data.partitions().all().size());
         metrics.gauge(
-                NodeMetric.PARTITIONS_LEADING, () -> count(from.data, PartitionStatus::leading));
+                NodeMetric.PARTITIONS_LEADING, () -> count(sources.data, PartitionStatus::leading));
         metrics.gauge(
                 NodeMetric.PARTITIONS_OFFLINE,
-                () -> count(from.data, status -> status.offlineReason().isPresent()));
+                () -> count(sources.data, status -> status.offlineReason().isPresent()));
         metrics.gauge(
-                NodeMetric.PARTITIONS_AHEAD, () -> count(from.data, PartitionStatus::isAhead));
-        metrics.gauge(NodeMetric.METADATA_OFFSET, () -> from.metadata.image().offset());
-        metrics.gauge(NodeMetric.METADATA_FOLLOWED, from.followed::offset);
-        metrics.gauge(NodeMetric.QUORUM_TERM, () -> from.metadata.status().term());
-        metrics.gauge(NodeMetric.QUORUM_COMMITTED, () -> from.metadata.status().commitIndex());
-        metrics.gauge(NodeMetric.QUORUM_APPLIED, () -> from.metadata.status().appliedIndex());
+                NodeMetric.PARTITIONS_AHEAD,
+                () -> count(sources.data, PartitionStatus::isAheadOfLeader));
+        metrics.gauge(NodeMetric.METADATA_OFFSET, () -> sources.metadata.image().offset());
+        metrics.gauge(NodeMetric.METADATA_APPLIED, sources.assignedOffset::offset);
+        metrics.gauge(NodeMetric.QUORUM_TERM, () -> sources.metadata.status().term());
+        metrics.gauge(NodeMetric.QUORUM_COMMITTED, () -> sources.metadata.status().commitIndex());
+        metrics.gauge(NodeMetric.QUORUM_APPLIED, () -> sources.metadata.status().appliedIndex());
         metrics.gauge(
                 NodeMetric.CONTROLLER_ACTIVE,
-                () -> from.metadata.status().isActiveController() ? 1 : 0);
+                () -> sources.metadata.status().isActiveController() ? 1 : 0);
     }
 
-    private static void registerScrubs(NodeMetrics metrics, List<Scrubber> scrubbers) {
-        metrics.count(NodeMetric.SCRUBBED, () -> sum(scrubbers, Scrubber::lookedAtBytes));
+    private static void registerScrubs(NodeMetrics metrics, List<LogScrubber> scrubbers) {
+        metrics.count(NodeMetric.SCRUBBED, () -> sum(scrubbers, LogScrubber::scannedBytes));
         metrics.gauge(
                 NodeMetric.SCRUB_OLDEST,
                 () ->
-                        scrubbers.stream().mapToLong(Scrubber::oldestLookMs).max().orElse(0)
+                        scrubbers.stream().mapToLong(LogScrubber::oldestScanAgeMs).max().orElse(0)
                                 / 1_000.0);
-        metrics.count(NodeMetric.DAMAGED, () -> sum(scrubbers, Scrubber::damagedParts));
-        metrics.count(NodeMetric.MENDED, () -> sum(scrubbers, Scrubber::mendedParts));
+        metrics.count(NodeMetric.CORRUPT_RANGES, () -> sum(scrubbers, LogScrubber::corruptRanges));
+        metrics.count(
+                NodeMetric.REPAIRED_RANGES, () -> sum(scrubbers, LogScrubber::repairedRanges));
         metrics.gauge(
-                NodeMetric.DAMAGED_PARTITIONS, () -> sum(scrubbers, Scrubber::damagedPartitions));
+                NodeMetric.CORRUPT_PARTITIONS,
+                () -> sum(scrubbers, LogScrubber::corruptPartitions));
     }
 
-    private static long sum(List<Scrubber> scrubbers, ToLongFunction<Scrubber> what) {
-        return scrubbers.stream().mapToLong(what).sum();
+    private static long sum(List<LogScrubber> scrubbers, ToLongFunction<LogScrubber> value) {
+        return scrubbers.stream().mapToLong(value).sum();
     }
 
-    static void registerBudgets(NodeMetrics metrics, NodeServices.Budgets budgets) {
+    static void registerBudgets(NodeMetrics metrics, ServiceWiring.Budgets budgets) {
         metrics.gauge(NodeMetric.PRODUCE_BUDGET_USED, budgets.clients().produce()::usedBytes);
         metrics.gauge(NodeMetric.FORWARDED_BUDGET_USED, budgets.nodes().produce()::usedBytes);
         metrics.gauge(
@@ -104,10 +110,11 @@ final class NodeGauges {
         metrics.gauge(
                 NodeMetric.RESPONSE_MEMORY_USED, () -> clients.usedBytes() + nodes.usedBytes());
         metrics.count(
-                NodeMetric.RESPONSE_MEMORY_REFUSALS, () -> clients.refusals() + nodes.refusals());
+                NodeMetric.RESPONSE_MEMORY_REJECTIONS,
+                () -> clients.rejections() + nodes.rejections());
     }
 
-    static void registerGroups(NodeMetrics metrics, GroupMemory memory) {
+    static void registerGroups(NodeMetrics metrics, GroupMemoryBudget memory) {
         metrics.gauge(NodeMetric.GROUP_MEMORY_USED, memory::usedBytes);
         metrics.gauge(NodeMetric.GROUP_MEMORY_LIMIT, memory::limitBytes);
     }
@@ -118,9 +125,9 @@ final class NodeGauges {
                 () -> budgets.stream().mapToLong(MemoryBudget::usedBytes).sum());
     }
 
-    private static long count(DataDirectories data, Predicate<PartitionStatus> what) {
+    private static long count(DataDirectories data, Predicate<PartitionStatus> predicate) {
         return data.partitions().all().stream()
-                .filter(partition -> what.test(partition.status()))
+                .filter(partition -> predicate.test(partition.status()))
                 .count();
     }
 }

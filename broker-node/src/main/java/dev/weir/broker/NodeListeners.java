@@ -4,9 +4,9 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.grpc.RequestSizeGuard;
-import dev.weir.broker.grpc.ResponseSizeGuard;
-import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.grpc.RequestSizeLimiter;
+import dev.weir.broker.grpc.ResponseSizeLimiter;
+import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
@@ -28,79 +28,80 @@ import java.util.function.BooleanSupplier;
 /// @param loops serve the connections
 /// @param state says whether calls of clients are taken
 /// @param metrics counts
-record NodeListeners(BrokerConfig config, EventLoops loops, NodeState state, NodeMetrics metrics) {
+record NodeListeners(
+        BrokerConfig config, EventLoops loops, NodeReadiness state, NodeMetrics metrics) {
 
     /// For other nodes; serves from now on.
     ///
-    /// @param kafka serves those that are gateways for Kafka's clients
-    GrpcServer forNodes(List<ServerServiceDefinition> services, NodeServices kafka) {
+    /// @param wiring serves those that are gateways for Kafka's clients
+    GrpcServer openInternalListener(List<ServerServiceDefinition> services, ServiceWiring wiring) {
         try {
-            var internal = start(Settings.internalListener(config), services, kafka);
-            internal.serving(true);
+            var internal = start(ComponentConfigs.internalListener(config), services, wiring);
+            internal.setServing(true);
             return internal;
         } catch (IOException e) {
-            throw StartErrors.cannotListen(
+            throw StartupErrors.cannotListen(
                     "internal.listen.address", config.internalListenAddress(), e);
         }
     }
 
     /// For clients; refuses them until the node is ready.
-    GrpcServer forClients(NodeServices services) {
+    GrpcServer openClientListener(ServiceWiring services) {
         try {
             var budget = services.budgets().clients().requests();
-            var responses = new ResponseSizeGuard(services.budgets().clients().responses());
+            var responses = new ResponseSizeLimiter(services.budgets().clients().responses());
             var guarded =
                     services.services().stream()
                             .map(service -> ServerInterceptors.intercept(service, responses))
-                            .map(service -> RequestSizeGuard.guard(service, budget))
+                            .map(service -> RequestSizeLimiter.wrap(service, budget))
                             .toList();
-            return start(Settings.listener(config), guarded, services);
+            return start(ComponentConfigs.listener(config), guarded, services);
         } catch (IOException e) {
-            throw StartErrors.cannotListen("listen.address", config.listenAddress(), e);
+            throw StartupErrors.cannotListen("listen.address", config.listenAddress(), e);
         }
     }
 
     private GrpcServer start(
-            GrpcServer.Listener listener,
+            GrpcServer.ListenerConfig listener,
             List<ServerServiceDefinition> services,
-            NodeServices kafka)
+            ServiceWiring wiring)
             throws IOException {
-        boolean isKafkaSpoken = config.get(BrokerConfigKey.KAFKA_PROTOCOL);
+        boolean isKafkaEnabled = config.get(BrokerConfigKey.KAFKA_PROTOCOL_ENABLE);
         return GrpcServer.start(
                 listener,
                 loops,
                 services,
                 state,
                 metrics,
-                isKafkaSpoken ? kafka.kafka(listener, state, loops) : null);
+                isKafkaEnabled ? wiring.createKafkaAdapter(listener, state, loops) : null);
     }
 
     /// For browsers; empty if there is no console.
-    Optional<NodeConsole> forBrowsers(NodeServices services, MetadataSource metadata) {
-        HttpDefaults.set();
-        return NodeConsole.open(config, services.services(), metadata, state);
+    Optional<EmbeddedConsole> openConsole(ServiceWiring services, MetadataSource metadata) {
+        HttpServerDefaults.apply();
+        return EmbeddedConsole.open(config, services.services(), metadata, state);
     }
 
     /// For who scrapes; empty if the configuration names no address.
     ///
     /// @param isStalled whether the node cannot serve requests although it has started
-    Optional<MetricsEndpoint> forScrapes(BooleanSupplier isStalled) {
+    Optional<MetricsEndpoint> openMetricsEndpoint(BooleanSupplier isStalled) {
         var address = config.metricsAddress();
         if (address == null) {
             return Optional.empty();
         }
-        HttpDefaults.set();
+        HttpServerDefaults.apply();
         try {
             return Optional.of(
                     new MetricsEndpoint(
                             address.toSocketAddress(),
                             metrics,
                             () ->
-                                    state.stage() == NodeState.Stage.READY
+                                    state.stage() == NodeReadiness.Stage.READY
                                             && !isStalled.getAsBoolean(),
-                            NodeConsole.visitors(config, address)::metricsRefusal));
+                            EmbeddedConsole.originValidator(config, address)::checkMetrics));
         } catch (UncheckedIOException e) {
-            throw StartErrors.cannotListen("metrics.address", address, e);
+            throw StartupErrors.cannotListen("metrics.address", address, e);
         }
     }
 }

@@ -4,10 +4,10 @@ package dev.weir.broker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.IdentityProbe;
-import dev.weir.metadata.controller.Rejection;
+import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.Endpoint;
 
 import io.grpc.ServerServiceDefinition;
 
@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /// A node's share of the cluster's metadata: a vote in the quorum, or a feed from it.
-sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedMetadata {
+sealed interface NodeMetadata extends AutoCloseable permits VoterMetadata, ObserverMetadata {
 
     /// What the node's services stand on.
     MetadataSource source();
@@ -35,13 +35,13 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
     /// While this node cannot receive heartbeats, its controller fences no broker for their
     /// absence.
     ///
-    /// @param workAgeMs how long the oldest of that work has been waiting; asked by one thread
-    /// @param deafMs how long the threads that bring heartbeats have been standing still; asked by
-    ///   another one
-    void watchWork(LongSupplier workAgeMs, LongSupplier deafMs);
+    /// @param stallMs how long the oldest of that work has been waiting; asked by one thread
+    /// @param networkStallMs how long the threads that bring heartbeats have been standing still;
+    ///   asked by another one
+    void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs);
 
     /// Sets how this node's controller, if it has one, identifies the process at an endpoint.
-    default void identifyWith(IdentityProbe probe) {}
+    default void setIdentityProbe(IdentityProbe probe) {}
 
     /// Returns a conflict between this node's metadata log and another voter's. Does not block.
     default Optional<NodeProblem> divergence() {
@@ -60,7 +60,7 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
 
     /// Returns why the checks between voters keep this node from starting, in one line for an
     /// operator. Does not block.
-    default Optional<String> startObstacle() {
+    default Optional<String> startBlocker() {
         return Optional.empty();
     }
 
@@ -70,12 +70,12 @@ sealed interface NodeMetadata extends AutoCloseable permits VotingMetadata, FedM
     }
 
     /// Returns the registration that this node's controller last rejected as a duplicate.
-    default Optional<Rejection> lastRejection() {
+    default Optional<RejectedRegistration> lastRejection() {
         return Optional.empty();
     }
 
     /// Hands over what only this node does for the others, while they still reach it.
-    void handOver();
+    void transferLeadership();
 
     @Override
     void close();

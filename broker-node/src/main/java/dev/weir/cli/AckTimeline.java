@@ -39,7 +39,7 @@ final class AckTimeline {
     /// it. A gap may begin before the failure.
     ///
     /// @return empty: none came after the failure
-    synchronized OptionalLong blindNs(long failureNs) {
+    synchronized OptionalLong failoverNs(long failureNs) {
         var longestNs = -1L;
         var endNs = 0L;
         for (var i = 0; i < count; i++) {

@@ -32,11 +32,11 @@ final class BenchCommand implements Callable<Integer>, Subcommand.Group {
     @Override
     public List<Subcommand> subcommands() {
         return List.of(
-                new Subcommand("produce", BenchProduce::new),
-                new Subcommand("consume", BenchConsume::new),
-                new Subcommand("latency", BenchLatency::new),
-                new Subcommand("failover", BenchFailover::new),
-                new Subcommand("group", BenchGroup::new));
+                new Subcommand("produce", BenchProduceCommand::new),
+                new Subcommand("consume", BenchConsumeCommand::new),
+                new Subcommand("latency", BenchLatencyCommand::new),
+                new Subcommand("failover", BenchFailoverCommand::new),
+                new Subcommand("group", BenchGroupCommand::new));
     }
 
     @Override

@@ -3,12 +3,12 @@ package dev.weir.cli;
 
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.client.ConfigScope;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.ConfigValue;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigUnit;
 import dev.weir.metadata.config.Secret;
-import dev.weir.metadata.config.Unit;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -65,11 +65,11 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
 
         @Override
         void run(WeirClient client) {
-            var configs = client.admin().describeConfigs(new ConfigScope.Broker(nodeId));
-            if (wantsJson()) {
-                var json = Json.object();
+            var configs = client.admin().describeConfigs(new ConfigResource.Broker(nodeId));
+            if (isJsonOutput()) {
+                var json = JsonBuilder.object();
                 configs.forEach(config -> json.put(config.name(), displayed(config)));
-                out().println(Json.object().put("node", nodeId).put("configs", json));
+                out().println(JsonBuilder.object().put("node", nodeId).put("configs", json));
                 return;
             }
             configs.forEach(
@@ -77,7 +77,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                             out().println(
                                             config.name()
                                                     + "="
-                                                    + Unit.describe(
+                                                    + ConfigUnit.describe(
                                                             config.name(), displayed(config))));
         }
 
@@ -113,12 +113,12 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                 description = "Back to what holds for the whole cluster.")
         private List<String> removed = List.of();
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         String invalidConfigHint() {
             return Stream.concat(configs.keySet().stream(), removed.stream())
-                    .filter(key -> BrokerConfigKey.named(key).isPresent())
+                    .filter(key -> BrokerConfigKey.byName(key).isPresent())
                     .filter(key -> ConfigKeys.key(key).isEmpty())
                     .findFirst()
                     .map(key -> key + " can be set only in the node's file, and needs a restart")
@@ -128,10 +128,11 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
         @Override
         void run(WeirClient client) {
             if (configs.isEmpty() && removed.isEmpty()) {
-                throw new CommandFailure("nothing to change: give --config or --remove-config");
+                throw new CommandFailedException(
+                        "nothing to change: give --config or --remove-config");
             }
-            var scope = new ConfigScope.Broker(nodeId);
-            new PlannedChange<>(
+            var scope = new ConfigResource.Broker(nodeId);
+            new ConfirmedConfigChange<>(
                             this,
                             confirmation,
                             mode -> client.admin().alterConfigs(scope, configs, removed, mode),
@@ -141,14 +142,15 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
         }
 
         private void report(AlterConfigsResponse response) {
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
-                                Json.object()
+                                JsonBuilder.object()
                                         .put("node", nodeId)
                                         .put("metadataOffset", response.getMetadataOffset())
                                         .put(
                                                 "deletionPlan",
-                                                PlannedChange.json(response.getDeletionPlan())));
+                                                ConfirmedConfigChange.json(
+                                                        response.getDeletionPlan())));
             } else {
                 out().printf("altered node %d%n", nodeId);
             }

@@ -6,7 +6,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.WeirClient;
-import dev.weir.metadata.name.TopicName;
+import dev.weir.metadata.common.TopicNameValidator;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,15 +31,15 @@ import java.util.concurrent.locks.LockSupport;
 abstract class ClientCommand implements Callable<Integer> {
 
     /// How long a command waits for a node to be there at all: a person waits too.
-    private static final long REACH_MS = 5_000;
+    private static final long REACHABLE_TIMEOUT_MS = 5_000;
 
     private static final String BOOTSTRAP_VARIABLE = "WEIR_BOOTSTRAP";
 
-    private static final int CONNECT_MS = 1_000;
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// Form of an answer.
-    enum Output {
+    enum OutputFormat {
         /// For people.
         TEXT,
         /// For scripts; one line, the last on standard output.
@@ -52,7 +52,7 @@ abstract class ClientCommand implements Callable<Integer> {
             description =
                     "A node's address, or several; one is enough. Default: $$WEIR_BOOTSTRAP, else"
                             + " 127.0.0.1:9400.")
-    private @Nullable String askedBootstrap;
+    private @Nullable String bootstrapOption;
 
     @Option(
             names = "--via-bootstrap",
@@ -67,7 +67,7 @@ abstract class ClientCommand implements Callable<Integer> {
             paramLabel = "text|json",
             defaultValue = "text",
             description = "Form of the answer. Default: ${DEFAULT-VALUE}.")
-    private Output output = Output.TEXT;
+    private OutputFormat output = OutputFormat.TEXT;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -84,14 +84,14 @@ abstract class ClientCommand implements Callable<Integer> {
         awaitListener(connection);
         try (var client = WeirClient.connect(connection);
                 var _ =
-                        WaitNotice.start(
+                        WaitReporter.start(
                                 () -> waitingFor().or(() -> client.lastFailure().map(this::cause)),
                                 err())) {
             run(client);
         } catch (ClientException.Unreachable e) {
             throw unreachable(e);
-        } catch (ClientException.Refused e) {
-            throw new CommandFailure(describe(e), e);
+        } catch (ClientException.Rejected e) {
+            throw new CommandFailedException(describe(e), e);
         } finally {
             out().flush();
         }
@@ -100,16 +100,16 @@ abstract class ClientCommand implements Callable<Integer> {
 
     /// What the command waits for at the moment, beside what its client says. Asked on another
     /// thread.
-    Optional<WaitNotice.Cause> waitingFor() {
+    Optional<WaitReporter.Cause> waitingFor() {
         return Optional.empty();
     }
 
     /// A failure after which the client goes on trying.
-    final WaitNotice.Cause cause(ClientException e) {
-        return new WaitNotice.Cause(
+    final WaitReporter.Cause cause(ClientException e) {
+        return new WaitReporter.Cause(
                 e.reason(),
-                e instanceof ClientException.Refused refused
-                        ? describe(refused)
+                e instanceof ClientException.Rejected rejected
+                        ? describe(rejected)
                         : String.valueOf(e.getMessage()));
     }
 
@@ -117,11 +117,11 @@ abstract class ClientCommand implements Callable<Integer> {
     /// longer than a person who mistyped the port wants to wait.
     private void awaitListener(ConnectionConfig connection) {
         var startNs = System.nanoTime();
-        var deadlineNs = startNs + TimeUnit.MILLISECONDS.toNanos(reachMs());
-        var isSaid = false;
+        var deadlineNs = startNs + TimeUnit.MILLISECONDS.toNanos(reachableTimeoutMs());
+        var isNoticePrinted = false;
         while (true) {
             IOException failure = null;
-            for (var address : connection.bootstrap()) {
+            for (var address : connection.bootstrapServers()) {
                 try {
                     connect(HostPort.parse(address));
                     return;
@@ -134,8 +134,8 @@ abstract class ClientCommand implements Callable<Integer> {
                 onUnreachable(String.valueOf(unreachable.getMessage()));
                 throw unreachable;
             }
-            if (!isSaid && System.nanoTime() - startNs > WaitNotice.AFTER_NS) {
-                isSaid = true;
+            if (!isNoticePrinted && System.nanoTime() - startNs > WaitReporter.INITIAL_DELAY_NS) {
+                isNoticePrinted = true;
                 err().println("waiting: no node answers at " + bootstrap() + " yet");
                 err().flush();
             }
@@ -148,7 +148,7 @@ abstract class ClientCommand implements Callable<Integer> {
         IOException failure = null;
         for (var ip : InetAddress.getAllByName(node.host())) {
             try (var socket = new Socket()) {
-                socket.connect(new InetSocketAddress(ip, node.port()), CONNECT_MS);
+                socket.connect(new InetSocketAddress(ip, node.port()), CONNECT_TIMEOUT_MS);
                 return;
             } catch (IOException e) {
                 failure = e;
@@ -157,8 +157,8 @@ abstract class ClientCommand implements Callable<Integer> {
         throw Objects.requireNonNull(failure);
     }
 
-    private CommandFailure unreachable(@Nullable Exception e) {
-        return new CommandFailure(
+    private CommandFailedException unreachable(@Nullable Exception e) {
+        return new CommandFailedException(
                 "no node answers at "
                         + bootstrap()
                         + ": start one with 'weir dev', or name another with --bootstrap",
@@ -169,8 +169,8 @@ abstract class ClientCommand implements Callable<Integer> {
     void onUnreachable(String message) {}
 
     /// How long the command waits until something listens.
-    long reachMs() {
-        return REACH_MS;
+    long reachableTimeoutMs() {
+        return REACHABLE_TIMEOUT_MS;
     }
 
     /// The topic that the command is about; null for none.
@@ -179,7 +179,7 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /// What to do when the topic is not there.
-    String cureOfNoTopic(String topic) {
+    String missingTopicHint(String topic) {
         return "make it with 'weir topic create %s'".formatted(topic);
     }
 
@@ -188,16 +188,16 @@ abstract class ClientCommand implements Callable<Integer> {
         return "docs/configuration.md lists the keys";
     }
 
-    private String describe(ClientException.Refused e) {
+    private String describe(ClientException.Rejected e) {
         var topic = topicName();
         if (topic != null && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
-            if (TopicName.isInternal(topic)) {
+            if (TopicNameValidator.isInternal(topic)) {
                 return "there is no topic %s: Weir makes its own topics when it needs them"
                         .formatted(topic);
             }
-            return "there is no topic %s: %s".formatted(topic, cureOfNoTopic(topic));
+            return "there is no topic %s: %s".formatted(topic, missingTopicHint(topic));
         }
-        var cure =
+        var remedy =
                 switch (e.reason()) {
                     case "TOPIC_EXISTS" -> ": choose another name, or use the one there is";
                     case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' shows those there are";
@@ -223,7 +223,7 @@ abstract class ClientCommand implements Callable<Integer> {
                     case "INVALID_CONFIG" -> ": " + invalidConfigHint();
                     default -> "";
                 };
-        return e.getMessage() + " (" + e.reason() + ")" + cure;
+        return e.getMessage() + " (" + e.reason() + ")" + remedy;
     }
 
     /// How the options say to connect.
@@ -232,27 +232,27 @@ abstract class ClientCommand implements Callable<Integer> {
             return ConnectionConfig.of(bootstrap())
                     .withRouting(viaBootstrap ? LeaderRouting.VIA_BOOTSTRAP : LeaderRouting.DIRECT);
         } catch (IllegalArgumentException e) {
-            var source = askedBootstrap == null ? BOOTSTRAP_VARIABLE : "--bootstrap";
-            throw new CommandFailure(source + ": " + e.getMessage() + ": use HOST:PORT", e);
+            var source = bootstrapOption == null ? BOOTSTRAP_VARIABLE : "--bootstrap";
+            throw new CommandFailedException(source + ": " + e.getMessage() + ": use HOST:PORT", e);
         }
     }
 
     private String bootstrap() {
-        return askedBootstrap != null
-                ? askedBootstrap
-                : usualBootstrap(System.getenv(BOOTSTRAP_VARIABLE));
+        return bootstrapOption != null
+                ? bootstrapOption
+                : defaultBootstrap(System.getenv(BOOTSTRAP_VARIABLE));
     }
 
     /// Where to connect when no option says it. An empty variable is none, as scripts and compose
     /// files leave it.
-    static String usualBootstrap(@Nullable String variable) {
+    static String defaultBootstrap(@Nullable String variable) {
         return variable == null || variable.isBlank()
-                ? ConnectionConfig.DEFAULT_BOOTSTRAP
+                ? ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS
                 : variable;
     }
 
-    final boolean wantsJson() {
-        return output == Output.JSON;
+    final boolean isJsonOutput() {
+        return output == OutputFormat.JSON;
     }
 
     final PrintWriter out() {

@@ -39,11 +39,11 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("quorum", Quorum::new),
                 new Subcommand("metadata", Metadata::new),
                 new Subcommand("history", HistoryCommand::new),
-                new Subcommand("add-voter", ClusterChanges.AddVoter::new),
-                new Subcommand("remove-voter", ClusterChanges.RemoveVoter::new),
-                new Subcommand("elect-leaders", ClusterChanges.ElectLeaders::new),
-                new Subcommand("drain", ClusterChanges.Drain::new),
-                new Subcommand("remove-broker", ClusterChanges.RemoveBroker::new));
+                new Subcommand("add-voter", ClusterAdminCommands.AddVoter::new),
+                new Subcommand("remove-voter", ClusterAdminCommands.RemoveVoter::new),
+                new Subcommand("elect-leaders", ClusterAdminCommands.ElectLeaders::new),
+                new Subcommand("drain", ClusterAdminCommands.Drain::new),
+                new Subcommand("remove-broker", ClusterAdminCommands.RemoveBroker::new));
     }
 
     @Override
@@ -66,9 +66,9 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
             var cluster = client.admin().describeCluster(true);
             var controller =
                     cluster.controllerId().isPresent() ? cluster.controllerId().getAsInt() : null;
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
-                                Json.object()
+                                JsonBuilder.object()
                                         .put("clusterId", cluster.clusterId())
                                         .put("controllerId", controller)
                                         .put("featureLevel", cluster.featureLevel())
@@ -94,39 +94,40 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                                 controller == null
                                         ? "without a controller nobody knows whether it serves"
                                         : node.isFenced() ? "fenced" : "serving",
-                                node.answer()
-                                        .map(Describe::program)
+                                node.info()
+                                        .map(Describe::versionText)
                                         .orElse(node.isFenced() ? "" : ", but does not answer"));
             }
             for (var node : cluster.brokers()) {
-                node.answer()
-                        .map(ClusterDescription.Answer::clockDoubt)
-                        .filter(doubt -> !doubt.isEmpty())
-                        .ifPresent(doubt -> out().println("node " + node.nodeId() + ": " + doubt));
+                node.info()
+                        .map(ClusterDescription.NodeInfo::clockWarning)
+                        .filter(warning -> !warning.isEmpty())
+                        .ifPresent(
+                                warning -> out().println("node " + node.nodeId() + ": " + warning));
             }
         }
 
-        private static String program(ClusterDescription.Answer answer) {
-            var commit = answer.commit().isEmpty() ? "" : " (" + answer.commit() + ")";
-            return ", weir " + answer.version() + commit;
+        private static String versionText(ClusterDescription.NodeInfo info) {
+            var commit = info.commit().isEmpty() ? "" : " (" + info.commit() + ")";
+            return ", weir " + info.version() + commit;
         }
 
-        private static Json json(ClusterDescription.Broker node) {
+        private static JsonBuilder json(ClusterDescription.Broker node) {
             var json =
-                    Json.object()
+                    JsonBuilder.object()
                             .put("id", node.nodeId())
                             .put("address", node.address())
                             .put("rack", node.rack())
                             .put("fenced", node.isFenced())
                             .put("incarnation", node.incarnation())
-                            .put("responsive", node.answer().isPresent());
-            node.answer()
+                            .put("responsive", node.info().isPresent());
+            node.info()
                     .ifPresent(
-                            answer ->
-                                    json.put("version", answer.version())
-                                            .put("commit", answer.commit())
-                                            .put("clockAheadMs", answer.clockAheadMs())
-                                            .put("clockWarning", answer.clockDoubt()));
+                            info ->
+                                    json.put("version", info.version())
+                                            .put("commit", info.commit())
+                                            .put("clockAheadMs", info.clockAheadMs())
+                                            .put("clockWarning", info.clockWarning()));
             return json;
         }
     }
@@ -146,18 +147,22 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
             var leader = quorum.leaderId().isPresent() ? quorum.leaderId().getAsInt() : null;
             var health = client.admin().explainCluster();
             var margin = health.hasQuorum() ? health.getQuorum() : null;
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
-                                Json.object()
+                                JsonBuilder.object()
                                         .put("leaderId", leader)
                                         .put("term", quorum.term())
                                         .put("committedIndex", quorum.committedIndex())
                                         .put("appliedIndex", quorum.appliedIndex())
-                                        .put("margin", margin == null ? null : ProtoJson.of(margin))
+                                        .put(
+                                                "margin",
+                                                margin == null
+                                                        ? null
+                                                        : ProtoJsonConverter.of(margin))
                                         .put(
                                                 "voters",
                                                 quorum.voters().stream()
-                                                        .map(ClusterChanges::json)
+                                                        .map(ClusterAdminCommands::json)
                                                         .toList())
                                         .put(
                                                 "observers",
@@ -172,7 +177,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                             quorum.term(),
                             quorum.committedIndex(),
                             quorum.appliedIndex());
-            quorum.voters().forEach(voter -> out().println(ClusterChanges.line(voter)));
+            quorum.voters().forEach(voter -> out().println(ClusterAdminCommands.line(voter)));
             for (var voter : quorum.voters()) {
                 boolean isUnavailable =
                         health.getQuorum().getUnavailableVotersList().contains(voter.nodeId());
@@ -198,9 +203,9 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
             return "last index " + (matchIndex.isPresent() ? matchIndex.getAsLong() : "unknown");
         }
 
-        private static Json json(QuorumDescription.Observer observer) {
+        private static JsonBuilder json(QuorumDescription.Observer observer) {
             var index = observer.matchIndex();
-            return Json.object()
+            return JsonBuilder.object()
                     .put("id", observer.nodeId())
                     .put("matchIndex", index.isPresent() ? index.getAsLong() : null);
         }
@@ -223,7 +228,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
             })
     static final class Metadata extends ClientCommand {
 
-        private static final Duration WAIT = Duration.ofSeconds(5);
+        private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
         @Option(
                 names = "--at",
@@ -239,25 +244,26 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
         @Override
         void run(WeirClient client) {
             if (watch && at != null) {
-                throw new CommandFailure("--at and --watch exclude each other: leave one out");
+                throw new CommandFailedException(
+                        "--at and --watch exclude each other: leave one out");
             }
             if (at != null && at < 0) {
-                throw new CommandFailure("--at " + at + ": use 0 or more");
+                throw new CommandFailedException("--at " + at + ": use 0 or more");
             }
             if (watch) {
                 watch(client);
                 return;
             }
-            var answer =
+            var response =
                     client.admin()
                             .metadata(at == null ? OptionalLong.empty() : OptionalLong.of(at));
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
-                                Json.object()
-                                        .put("offset", answer.getMetadataOffset())
-                                        .put("image", ProtoJson.of(answer.getImage())));
+                                JsonBuilder.object()
+                                        .put("offset", response.getMetadataOffset())
+                                        .put("image", ProtoJsonConverter.of(response.getImage())));
             } else {
-                MetadataText.image(answer.getMetadataOffset(), answer.getImage())
+                MetadataFormatter.image(response.getMetadataOffset(), response.getImage())
                         .forEach(out()::println);
             }
         }
@@ -265,7 +271,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
         private void watch(WeirClient client) {
             try (var updates = client.admin().watchMetadata(OptionalLong.empty())) {
                 while (!Thread.currentThread().isInterrupted()) {
-                    var update = updates.next(WAIT);
+                    var update = updates.next(POLL_TIMEOUT);
                     if (update.isPresent()) {
                         print(update.get());
                         out().flush();
@@ -276,18 +282,21 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
 
         private void print(WatchMetadataResponse update) {
             var offset = update.getMetadataOffset();
-            if (wantsJson()) {
-                var json = Json.object().put("offset", offset);
+            if (isJsonOutput()) {
+                var json = JsonBuilder.object().put("offset", offset);
                 out().println(
                                 update.hasDelta()
-                                        ? json.put("delta", ProtoJson.of(update.getDelta()))
-                                        : json.put("image", ProtoJson.of(update.getSnapshot())));
+                                        ? json.put(
+                                                "delta", ProtoJsonConverter.of(update.getDelta()))
+                                        : json.put(
+                                                "image",
+                                                ProtoJsonConverter.of(update.getSnapshot())));
             } else if (update.hasDelta()) {
                 for (var change : update.getDelta().getChangesList()) {
-                    out().println("offset " + offset + ": " + MetadataText.change(change));
+                    out().println("offset " + offset + ": " + MetadataFormatter.change(change));
                 }
             } else {
-                MetadataText.image(offset, update.getSnapshot()).forEach(out()::println);
+                MetadataFormatter.image(offset, update.getSnapshot()).forEach(out()::println);
             }
         }
     }

@@ -2,9 +2,9 @@
 package dev.weir.cli;
 
 import dev.weir.api.v1.AlterConfigsResponse;
-import dev.weir.client.ConfigScope;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
-import dev.weir.metadata.config.Unit;
+import dev.weir.metadata.config.ConfigUnit;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,15 +43,15 @@ final class ClusterConfigCommand extends ClientCommand {
             description = "Resets a key to the value that the cluster was founded with.")
     private List<String> removed = List.of();
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     void run(WeirClient client) {
-        var scope = new ConfigScope.Cluster();
-        var json = Json.object();
+        var scope = new ConfigResource.Cluster();
+        var json = JsonBuilder.object();
         if (!configs.isEmpty() || !removed.isEmpty()) {
             var response =
-                    new PlannedChange<>(
+                    new ConfirmedConfigChange<>(
                                     this,
                                     confirmation,
                                     mode ->
@@ -62,17 +62,17 @@ final class ClusterConfigCommand extends ClientCommand {
             if (response.isEmpty()) {
                 return;
             }
-            json.put("deletionPlan", PlannedChange.json(response.get().getDeletionPlan()));
+            json.put("deletionPlan", ConfirmedConfigChange.json(response.get().getDeletionPlan()));
         }
         var values = client.admin().describeConfigs(scope);
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             out().println(
                             json.put(
                                     "configs",
                                     values.stream()
                                             .map(
                                                     value ->
-                                                            Json.object()
+                                                            JsonBuilder.object()
                                                                     .put("name", value.name())
                                                                     .put("value", value.value())
                                                                     .put("source", value.source()))
@@ -84,7 +84,7 @@ final class ClusterConfigCommand extends ClientCommand {
                 value ->
                         table.add(
                                 value.name(),
-                                Unit.describe(value.name(), value.value()),
+                                ConfigUnit.describe(value.name(), value.value()),
                                 value.source()));
         table.print(out());
     }

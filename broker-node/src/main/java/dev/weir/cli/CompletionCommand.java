@@ -51,12 +51,12 @@ final class CompletionCommand implements Callable<Integer> {
         var script = AutoComplete.bash("weir", Weir.commandLine());
         spec.commandLine()
                 .getOut()
-                .print(VALUES.matcher(script).replaceAll(CompletionCommand::asInTheHelp));
+                .print(VALUES.matcher(script).replaceAll(CompletionCommand::toLowerCase));
         return 0;
     }
 
     /// Words that options take are shown in small letters.
-    private static String asInTheHelp(MatchResult values) {
+    private static String toLowerCase(MatchResult values) {
         return Matcher.quoteReplacement(values.group().toLowerCase(Locale.ROOT));
     }
 }

@@ -54,17 +54,17 @@ final class ConsumeCommand extends ClientCommand {
     private static final int BUFFER_BYTES = 256 * 1024;
 
     /// How long Ctrl-C waits for what was written to be committed.
-    private static final long STOP_SECONDS = 5;
+    private static final long STOP_TIMEOUT_SECONDS = 5;
 
     @Parameters(paramLabel = "TOPIC")
     private String topic = "";
 
-    @ArgGroup private @Nullable Start start;
+    @ArgGroup private @Nullable StartOptions start;
 
-    @ArgGroup private @Nullable Share share;
+    @ArgGroup private @Nullable PartitionSelection selection;
 
     @Option(names = "--max-records", paramLabel = "N", description = "Ends after so many records.")
-    private long max = Long.MAX_VALUE;
+    private long maxRecords = Long.MAX_VALUE;
 
     @Option(
             names = "--until-end",
@@ -86,10 +86,10 @@ final class ConsumeCommand extends ClientCommand {
             description = "How a record is written. Default: ${DEFAULT-VALUE}")
     private String format = "%v\\n";
 
-    private volatile @Nullable RecordSource reading;
+    private volatile @Nullable ConsumeRecordSource activeSource;
 
     /// Which partitions; one of them.
-    static final class Share {
+    static final class PartitionSelection {
         @Option(names = "--partition", paramLabel = "P", description = "Default: all.")
         private @Nullable Integer partition;
 
@@ -104,7 +104,7 @@ final class ConsumeCommand extends ClientCommand {
     }
 
     /// Where to begin; one of them.
-    static final class Start {
+    static final class StartOptions {
         @Option(
                 names = "--from-beginning",
                 description = "With the first record there is. Default with --group.")
@@ -126,91 +126,103 @@ final class ConsumeCommand extends ClientCommand {
                 names = "--timestamp",
                 paramLabel = "T",
                 description =
-                        "With the first record of each partition at or after T: " + Times.FORMS)
+                        "With the first record of each partition at or after T: "
+                                + TimestampParser.SYNTAX_HELP)
         private @Nullable String timestamp;
     }
 
     @Override
     void run(WeirClient client) throws IOException {
         var position = position();
-        var lineFormat = LineFormat.parse(format);
-        if (max < 1) {
-            throw new CommandFailure("--max-records " + max + ": use 1 or more");
+        var lineFormat = RecordLineFormatter.parse(format);
+        if (maxRecords < 1) {
+            throw new CommandFailedException("--max-records " + maxRecords + ": use 1 or more");
         }
         var group = group();
         if (group != null && group.isBlank()) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "--group has no name: give one, new or from 'weir group list'");
         }
         var partitions =
-                TopicArguments.partitions(client, topic, share == null ? null : share.partition);
-        var firsts = firsts(client, partitions, position);
-        var ends = untilEnd ? unreachedEnds(client, partitions, position, firsts) : null;
-        if (ends != null && ends.isEmpty()) {
+                PartitionArgumentResolver.partitions(
+                        client, topic, selection == null ? null : selection.partition);
+        var startOffsets = startOffsets(client, partitions, position);
+        var endOffsets =
+                untilEnd ? pendingEndOffsets(client, partitions, position, startOffsets) : null;
+        if (endOffsets != null && endOffsets.isEmpty()) {
             return;
         }
         var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
         var config = ReaderConfig.DEFAULT.withSkipCorrupt(skipCorrupt);
-        var wanted = ends == null ? partitions : ends.keySet();
+        var selected = endOffsets == null ? partitions : endOffsets.keySet();
         // Whoever follows a topic follows the partitions that it gets, too.
-        boolean isWhole = ends == null && (share == null || share.partition == null);
-        RecordSource source;
+        boolean isWholeTopic =
+                endOffsets == null && (selection == null || selection.partition == null);
+        ConsumeRecordSource source;
         if (group != null) {
-            source = new GroupSource(client, config, group, partitions, position, out);
-        } else if (firsts.isEmpty()) {
+            source = new GroupRecordSource(client, config, group, partitions, position, out);
+        } else if (startOffsets.isEmpty()) {
             source =
-                    isWhole
-                            ? PartitionSource.ofAll(client, config, topic, position)
-                            : PartitionSource.of(client, config, wanted, position);
+                    isWholeTopic
+                            ? PartitionRecordSource.ofAll(client, config, topic, position)
+                            : PartitionRecordSource.of(client, config, selected, position);
         } else {
-            firsts.keySet().retainAll(wanted);
+            startOffsets.keySet().retainAll(selected);
             var reader = client.reader(config);
-            if (isWhole) {
+            if (isWholeTopic) {
                 // For the partitions that the topic gets: the others begin at their offsets.
                 reader.assign(topic, StartPosition.LATEST);
             }
-            source = new OffsetSource(new PartitionSource(reader), firsts);
+            source = new StartOffsetRecordSource(new PartitionRecordSource(reader), startOffsets);
         }
-        reading = source;
-        RecordCopy.Form form = wantsJson() ? RecordJson::write : lineFormat::write;
-        var copy = new RecordCopy(source, out, form, max, ends, new Progress(err()));
+        activeSource = source;
+        RecordPrintLoop.Formatter formatter =
+                isJsonOutput() ? RecordJsonFormatter::write : lineFormat::write;
+        var loop =
+                new RecordPrintLoop(
+                        source, out, formatter, maxRecords, endOffsets, new ProgressLine(err()));
         var ended = new CountDownLatch(1);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(copy, ended), "stop-consuming"));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(loop, ended), "stop-consuming"));
         try (source) {
-            copy.run();
+            loop.run();
         } catch (ClientException.CorruptBatch e) {
-            throw stoppedAt(e, group);
+            throw corruptBatchFailure(e, group);
         } finally {
             try {
                 out.flush();
-                tellSkipped(source.skippedBatches());
+                reportSkipped(source.skippedBatches());
             } finally {
                 ended.countDown();
             }
         }
     }
 
-    private static CommandFailure stoppedAt(
-            ClientException.CorruptBatch damaged, @Nullable String group) {
-        var at = damaged.partition();
+    private static CommandFailedException corruptBatchFailure(
+            ClientException.CorruptBatch corrupt, @Nullable String group) {
+        var partition = corrupt.partition();
         var cause =
                 "%s: the batch at offset %d is damaged: %s (%s)"
-                        .formatted(at, damaged.offset(), damaged.damage(), damaged.reason());
-        if (damaged.nextOffset().isEmpty()) {
-            return new CommandFailure(cause + ": look at the disk with 'weir log verify'", damaged);
+                        .formatted(partition, corrupt.offset(), corrupt.detail(), corrupt.reason());
+        if (corrupt.nextOffset().isEmpty()) {
+            return new CommandFailedException(
+                    cause + ": look at the disk with 'weir log verify'", corrupt);
         }
-        long next = damaged.nextOffset().getAsLong();
-        var cure = cause + ": --skip-corrupt goes on at " + next + " without its records";
-        return new CommandFailure(
+        long next = corrupt.nextOffset().getAsLong();
+        var remedy = cause + ": --skip-corrupt goes on at " + next + " without its records";
+        return new CommandFailedException(
                 group == null
-                        ? cure
-                        : cure
+                        ? remedy
+                        : remedy
                                 + ", and so does 'weir group reset-offsets %s --topic %s:%d --to-offset %d'"
-                                        .formatted(group, at.topic(), at.partition(), next),
-                damaged);
+                                        .formatted(
+                                                group,
+                                                partition.topic(),
+                                                partition.partition(),
+                                                next),
+                corrupt);
     }
 
-    private void tellSkipped(long batches) {
+    private void reportSkipped(long batches) {
         if (batches > 0) {
             err().println("left out " + batches + " damaged batch(es): their records are missing");
             err().flush();
@@ -218,18 +230,18 @@ final class ConsumeCommand extends ClientCommand {
     }
 
     /// Ctrl-C: the records that were read are written still, and a group hears of them.
-    private static void stop(RecordCopy copy, CountDownLatch ended) {
-        copy.stop();
+    private static void stop(RecordPrintLoop loop, CountDownLatch ended) {
+        loop.stop();
         try {
-            var _ = ended.await(STOP_SECONDS, TimeUnit.SECONDS);
+            var _ = ended.await(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     @Override
-    Optional<WaitNotice.Cause> waitingFor() {
-        var source = reading;
+    Optional<WaitReporter.Cause> waitingFor() {
+        var source = activeSource;
         return source == null ? Optional.empty() : source.waitingFor();
     }
 
@@ -249,7 +261,8 @@ final class ConsumeCommand extends ClientCommand {
         }
         if (chosen.timestamp != null) {
             return StartPosition.atTimestamp(
-                    Times.parse("--timestamp", chosen.timestamp, System.currentTimeMillis()));
+                    TimestampParser.parse(
+                            "--timestamp", chosen.timestamp, System.currentTimeMillis()));
         }
         return chosen.fromBeginning && !chosen.fromLatest
                 ? StartPosition.EARLIEST
@@ -257,11 +270,11 @@ final class ConsumeCommand extends ClientCommand {
     }
 
     private @Nullable String group() {
-        return share == null ? null : share.group;
+        return selection == null ? null : selection.group;
     }
 
     /// The first offset wanted of each partition; empty if that is for others to find out.
-    private Map<TopicPartition, Long> firsts(
+    private Map<TopicPartition, Long> startOffsets(
             WeirClient client, List<TopicPartition> partitions, StartPosition position) {
         if (!(position instanceof StartPosition.AtOffset(var offset))) {
             return Map.of();
@@ -269,11 +282,11 @@ final class ConsumeCommand extends ClientCommand {
         var group = group();
         if (group == null) {
             try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-                return OffsetSource.firsts(reader, partitions, offset);
+                return StartOffsetRecordSource.startOffsets(reader, partitions, offset);
             }
         }
         if (offset < 0) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "--offset %d counts from the end, which a group remembers no place by: 'weir group reset-offsets %s --topic %s --to-latest', and then --shift-by %d"
                             .formatted(offset, group, topic, offset));
         }
@@ -282,23 +295,23 @@ final class ConsumeCommand extends ClientCommand {
 
     /// High watermarks of the partitions that have records from the start position to there. Where
     /// a group begins only its coordinator knows: then of all that have records.
-    private Map<TopicPartition, Long> unreachedEnds(
+    private Map<TopicPartition, Long> pendingEndOffsets(
             WeirClient client,
             List<TopicPartition> partitions,
             StartPosition position,
-            Map<TopicPartition, Long> firsts) {
+            Map<TopicPartition, Long> startOffsets) {
         var from = group() == null ? position : StartPosition.EARLIEST;
-        var ends = new HashMap<TopicPartition, Long>();
+        var endOffsets = new HashMap<TopicPartition, Long>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             for (var each : partitions) {
-                var known = firsts.get(each);
-                var first = known == null ? reader.offsetOf(each, from) : known;
-                var end = reader.offsetOf(each, StartPosition.LATEST);
+                var startOffset = startOffsets.get(each);
+                var first = startOffset == null ? reader.offsetFor(each, from) : startOffset;
+                var end = reader.offsetFor(each, StartPosition.LATEST);
                 if (first < end) {
-                    ends.put(each, end);
+                    endOffsets.put(each, end);
                 }
             }
         }
-        return ends;
+        return endOffsets;
     }
 }

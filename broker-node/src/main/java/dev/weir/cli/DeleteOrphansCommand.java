@@ -37,7 +37,7 @@ final class DeleteOrphansCommand extends ClientCommand {
                     "Select only the partitions of this topic; may be repeated. Default: all.")
     private List<String> topicIds = List.of();
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     void run(WeirClient client) {
@@ -49,7 +49,7 @@ final class DeleteOrphansCommand extends ClientCommand {
             return;
         }
         if (!confirmation.isConfirmed() && !orphans.isEmpty()) {
-            Confirmation.ask(this);
+            ConfirmationOptions.prompt(this);
             var shown = orphans.stream().map(OrphanedPartition::getTopicId).distinct().toList();
             orphans = admin.deleteOrphanedPartitions(nodeId, shown, true);
         }
@@ -57,18 +57,18 @@ final class DeleteOrphansCommand extends ClientCommand {
     }
 
     private void print(List<OrphanedPartition> orphans) {
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             var partitions =
                     orphans.stream()
                             .map(
                                     orphan ->
-                                            Json.object()
+                                            JsonBuilder.object()
                                                     .put("topicId", orphan.getTopicId())
                                                     .put("partition", orphan.getPartition())
                                                     .put("path", orphan.getPath()))
                             .toList();
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("node", nodeId)
                                     .put("dryRun", !confirmation.isConfirmed())
                                     .put("partitions", partitions));

@@ -45,7 +45,7 @@ final class DeleteRecordsCommand extends ClientCommand {
     private String topic = "";
 
     @ArgGroup(multiplicity = "1")
-    private Before before = new Before();
+    private BeforeOptions before = new BeforeOptions();
 
     @Option(names = "--partition", paramLabel = "P", description = "Default: all.")
     private @Nullable Integer partition;
@@ -54,7 +54,7 @@ final class DeleteRecordsCommand extends ClientCommand {
     private boolean dryRun;
 
     /// Where the records begin that stay; one of them.
-    static final class Before {
+    static final class BeforeOptions {
         @Option(
                 names = "--before",
                 paramLabel = "OFFSET",
@@ -64,13 +64,16 @@ final class DeleteRecordsCommand extends ClientCommand {
         @Option(
                 names = "--before-timestamp",
                 paramLabel = "T",
-                description = "Those before the first record at or after T: " + Times.FORMS)
+                description =
+                        "Those before the first record at or after T: "
+                                + TimestampParser.SYNTAX_HELP)
         private @Nullable String timestamp;
 
         private StartPosition position() {
             if (timestamp != null) {
                 return StartPosition.atTimestamp(
-                        Times.parse("--before-timestamp", timestamp, System.currentTimeMillis()));
+                        TimestampParser.parse(
+                                "--before-timestamp", timestamp, System.currentTimeMillis()));
             }
             return StartPosition.at(offset);
         }
@@ -82,25 +85,25 @@ final class DeleteRecordsCommand extends ClientCommand {
     }
 
     @Override
-    String cureOfNoTopic(String name) {
-        return TopicCommand.LIST;
+    String missingTopicHint(String name) {
+        return TopicCommand.LIST_HINT;
     }
 
     @Override
     void run(WeirClient client) {
         var position = before.position();
         var admin = client.admin();
-        var partitions = TopicArguments.partitions(client, topic, partition);
+        var partitions = PartitionArgumentResolver.partitions(client, topic, partition);
         var logs = new HashMap<Integer, TopicDescription.Partition>();
         admin.describeTopic(topic).partitions().forEach(log -> logs.put(log.partition(), log));
         if (dryRun) {
-            report(wouldBe(client, partitions, position), logs);
+            report(preview(client, partitions, position), logs);
             err().println("dry run: nothing was deleted");
             return;
         }
-        var wanted = new LinkedHashMap<TopicPartition, StartPosition>();
-        partitions.forEach(each -> wanted.put(each, position));
-        var results = admin.deleteRecords(wanted);
+        var positions = new LinkedHashMap<TopicPartition, StartPosition>();
+        partitions.forEach(each -> positions.put(each, position));
+        var results = admin.deleteRecords(positions);
         var deleted = results.stream().filter(result -> result.failure() == null).toList();
         report(deleted, logs);
         results.stream()
@@ -109,7 +112,7 @@ final class DeleteRecordsCommand extends ClientCommand {
                 .findFirst()
                 .ifPresent(
                         failure -> {
-                            throw new CommandFailure(
+                            throw new CommandFailedException(
                                     "%s (%s): nothing was deleted in %d of %d partition(s)"
                                             .formatted(
                                                     failure.getMessage(),
@@ -120,19 +123,19 @@ final class DeleteRecordsCommand extends ClientCommand {
                         });
     }
 
-    private static List<DeletedRecords> wouldBe(
+    private static List<DeletedRecords> preview(
             WeirClient client, List<TopicPartition> partitions, StartPosition position) {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             return partitions.stream()
                     .map(
                             each -> {
-                                var start = reader.offsetOf(each, StartPosition.EARLIEST);
-                                var end = reader.offsetOf(each, StartPosition.LATEST);
+                                var start = reader.offsetFor(each, StartPosition.EARLIEST);
+                                var end = reader.offsetFor(each, StartPosition.LATEST);
                                 var offset =
                                         switch (position) {
                                             case StartPosition.AtOffset(var at) when at < 0 -> end;
                                             case StartPosition.AtOffset(var at) -> at;
-                                            default -> reader.offsetOf(each, position);
+                                            default -> reader.offsetFor(each, position);
                                         };
                                 return new DeletedRecords(
                                         each, Math.clamp(offset, start, end), null);
@@ -144,10 +147,10 @@ final class DeleteRecordsCommand extends ClientCommand {
     /// @param logs the partitions as they were before
     private void report(
             List<DeletedRecords> deleted, Map<Integer, TopicDescription.Partition> logs) {
-        if (wantsJson()) {
-            var each = deleted.stream().map(one -> json(one, records(one, logs))).toList();
+        if (isJsonOutput()) {
+            var each = deleted.stream().map(result -> json(result, records(result, logs))).toList();
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("topic", topic)
                                     .put("dryRun", dryRun)
                                     .put("partitions", each));
@@ -155,11 +158,11 @@ final class DeleteRecordsCommand extends ClientCommand {
         }
         var table = new TextTable("PARTITION", "LOG START", "RECORDS DELETED");
         deleted.forEach(
-                one ->
+                result ->
                         table.add(
-                                one.partition().partition(),
-                                one.logStartOffset(),
-                                records(one, logs)));
+                                result.partition().partition(),
+                                result.logStartOffset(),
+                                records(result, logs)));
         table.print(out());
     }
 
@@ -174,8 +177,8 @@ final class DeleteRecordsCommand extends ClientCommand {
                         Math.max(0, deleted.logStartOffset() - log.logStartOffset().getAsLong()));
     }
 
-    private static Json json(DeletedRecords deleted, OptionalLong records) {
-        return Json.object()
+    private static JsonBuilder json(DeletedRecords deleted, OptionalLong records) {
+        return JsonBuilder.object()
                 .put("partition", deleted.partition().partition())
                 .put("logStartOffset", deleted.logStartOffset())
                 .put("records", records.isPresent() ? records.getAsLong() : null);

@@ -43,7 +43,7 @@ import java.util.concurrent.CountDownLatch;
         })
 final class DevCommand implements Callable<Integer> {
 
-    private static final int NODES_OF_NEW = 3;
+    private static final int DEFAULT_NODES = 3;
 
     @Option(
             names = "--nodes",
@@ -85,21 +85,25 @@ final class DevCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (nodes != null && (nodes < 1 || nodes > DevDirectory.NODES_MAX)) {
-            throw new CommandFailure("--nodes " + nodes + ": use 1 to " + DevDirectory.NODES_MAX);
+        if (nodes != null && (nodes < 1 || nodes > DevClusterDirectory.MAX_NODES)) {
+            throw new CommandFailedException(
+                    "--nodes " + nodes + ": use 1 to " + DevClusterDirectory.MAX_NODES);
         }
-        if (basePort < 0 || basePort > DevDirectory.BASE_PORT_MAX) {
-            throw new CommandFailure(
-                    "--base-port " + basePort + ": use 0, or 1 to " + DevDirectory.BASE_PORT_MAX);
+        if (basePort < 0 || basePort > DevClusterDirectory.MAX_BASE_PORT) {
+            throw new CommandFailedException(
+                    "--base-port "
+                            + basePort
+                            + ": use 0, or 1 to "
+                            + DevClusterDirectory.MAX_BASE_PORT);
         }
         var isTemporary = directory == null;
         var home = directory == null ? Files.createTempDirectory("weir-dev-") : directory;
         List<Path> configs;
         try {
-            configs = DevDirectory.prepare(home, nodes, NODES_OF_NEW, basePort, settings);
+            configs = DevClusterDirectory.prepare(home, nodes, DEFAULT_NODES, basePort, settings);
         } catch (RuntimeException e) {
             if (isTemporary) {
-                DevDirectory.delete(home);
+                DevClusterDirectory.delete(home);
             }
             throw e;
         }
@@ -110,7 +114,7 @@ final class DevCommand implements Callable<Integer> {
         var err = spec.commandLine().getErr();
         cluster.start(err);
         for (var id : cluster.ids()) {
-            reportEnd(id, cluster.node(id), err);
+            reportExit(id, cluster.node(id), err);
             err.printf("node %d serves at %s%n", id, cluster.address(id));
         }
         var console = LocalCluster.console(cluster.settings(cluster.ids().getFirst()));
@@ -118,7 +122,7 @@ final class DevCommand implements Callable<Integer> {
             err.printf("console: %s%n", console);
         }
         var first = cluster.address(cluster.ids().getFirst());
-        if (!first.equals(ConnectionConfig.DEFAULT_BOOTSTRAP)) {
+        if (!first.equals(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS)) {
             err.printf("for commands in other terminals: export WEIR_BOOTSTRAP=%s%n", first);
         }
         err.printf(
@@ -136,7 +140,7 @@ final class DevCommand implements Callable<Integer> {
 
     private void printReady(LocalCluster cluster) {
         var line =
-                Json.object()
+                JsonBuilder.object()
                         .put("ready", true)
                         .put("bootstrap", cluster.address(cluster.ids().getFirst()))
                         .put(
@@ -148,8 +152,8 @@ final class DevCommand implements Callable<Integer> {
         out.flush();
     }
 
-    private static Json describe(LocalCluster cluster, int id) {
-        return Json.object()
+    private static JsonBuilder describe(LocalCluster cluster, int id) {
+        return JsonBuilder.object()
                 .put("id", id)
                 .put("pid", cluster.node(id).pid())
                 .put("address", cluster.address(id))
@@ -158,7 +162,7 @@ final class DevCommand implements Callable<Integer> {
                 .put("config", cluster.config(id).toString());
     }
 
-    private void reportEnd(int id, NodeProcess node, PrintWriter err) {
+    private void reportExit(int id, LocalNodeProcess node, PrintWriter err) {
         var _ =
                 node.onExit()
                         .thenAccept(
@@ -187,7 +191,7 @@ final class DevCommand implements Callable<Integer> {
         }
         err.flush();
         if (temporary != null) {
-            DevDirectory.delete(temporary);
+            DevClusterDirectory.delete(temporary);
         }
         if (isReady) {
             Logging.flushAndHalt(failed.isEmpty() ? 0 : 1);

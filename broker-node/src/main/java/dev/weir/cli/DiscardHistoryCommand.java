@@ -69,7 +69,7 @@ final class DiscardHistoryCommand implements Callable<Integer> {
             paramLabel = "text|json",
             defaultValue = "text",
             description = "Output format. Default: ${DEFAULT-VALUE}.")
-    private ClientCommand.Output output = ClientCommand.Output.TEXT;
+    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -81,20 +81,21 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         var metadata = config.metadataDir();
         var identity =
                 MetadataQuorum.identityOf(metadata)
-                        .orElseThrow(() -> new CommandFailure(metadata + " is not formatted"));
+                        .orElseThrow(
+                                () -> new CommandFailedException(metadata + " is not formatted"));
         var clusterId = identity.clusterId();
         requireListedVoters(config, identity.directoryId());
         var directories = new ArrayList<>(List.of(config.dataDir()));
-        directories.addAll(config.logDirs());
-        directories.forEach(directory -> requireOwn(directory, clusterId, config.nodeId()));
-        long replicas = directories.stream().mapToLong(DiscardedReplicas::count).sum();
-        var name = DiscardedReplicas.PREFIX + TIME.format(ZonedDateTime.now(ZoneOffset.UTC));
+        directories.addAll(config.extraDataDirs());
+        directories.forEach(directory -> requireOwnedByNode(directory, clusterId, config.nodeId()));
+        long replicas = directories.stream().mapToLong(ReplicaDiscarder::count).sum();
+        var name = ReplicaDiscarder.PREFIX + TIME.format(ZonedDateTime.now(ZoneOffset.UTC));
         if (isExecuted) {
             MetadataQuorum.discardLog(
                     metadata,
                     config.nodeId(),
                     name,
-                    () -> DiscardedReplicas.discard(directories, name, clusterId, config.nodeId()));
+                    () -> ReplicaDiscarder.discard(directories, name, clusterId, config.nodeId()));
         }
         print(config, directories, replicas, name);
         return 0;
@@ -106,8 +107,8 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         var voters = config.quorumVoters();
         boolean isListed =
                 voters.stream().anyMatch(voter -> directoryId.equals(voter.directoryId()));
-        if (!config.isOutsideOfQuorum() && (voters.size() < 2 || !isListed)) {
-            throw new CommandFailure(
+        if (!config.isObserver() && (voters.size() < 2 || !isListed)) {
+            throw new CommandFailedException(
                     ("quorum.voters must list this node (directory id %s) and the other voters,"
                                     + " because a node without a log finds them only there. List"
                                     + " all current voters, and run this again. The history of a"
@@ -116,13 +117,14 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         }
     }
 
-    private static void requireOwn(Path directory, UUID clusterId, int nodeId) {
+    private static void requireOwnedByNode(Path directory, UUID clusterId, int nodeId) {
         if (!Files.isDirectory(directory)) {
-            throw new CommandFailure(directory + " is missing: mount it, and run this again");
+            throw new CommandFailedException(
+                    directory + " is missing: mount it, and run this again");
         }
         var owner = DataDirectory.identityOf(directory).orElse(null);
         if (owner != null && (owner.nodeId() != nodeId || !owner.clusterId().equals(clusterId))) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "%s belongs to node %d of cluster %s: check the configuration file"
                             .formatted(directory, owner.nodeId(), owner.clusterId()));
         }
@@ -130,9 +132,9 @@ final class DiscardHistoryCommand implements Callable<Integer> {
 
     private void print(BrokerConfig config, List<Path> directories, long replicas, String name) {
         var out = spec.commandLine().getOut();
-        if (output == ClientCommand.Output.JSON) {
+        if (output == ClientCommand.OutputFormat.JSON) {
             out.println(
-                    Json.object()
+                    JsonBuilder.object()
                             .put("nodeId", config.nodeId())
                             .put("executed", isExecuted)
                             .put("replicas", replicas)

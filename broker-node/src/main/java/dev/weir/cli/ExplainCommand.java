@@ -29,10 +29,10 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
     @Override
     public List<Subcommand> subcommands() {
         return List.of(
-                new Subcommand("cluster", Cluster::new),
-                new Subcommand("partition", OnePartition::new),
-                new Subcommand("record", OneRecord::new),
-                new Subcommand("group", OneGroup::new));
+                new Subcommand("cluster", ExplainCluster::new),
+                new Subcommand("partition", ExplainPartition::new),
+                new Subcommand("record", ExplainRecord::new),
+                new Subcommand("group", ExplainGroup::new));
     }
 
     @Override
@@ -55,20 +55,20 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
                 "  weir explain cluster",
                 "  weir explain cluster --output json"
             })
-    static final class Cluster extends ClientCommand {
+    static final class ExplainCluster extends ClientCommand {
         @Override
         void run(WeirClient client) {
-            var answer = client.admin().explainCluster();
-            if (wantsJson()) {
-                out().println(ProtoJson.of(answer));
+            var response = client.admin().explainCluster();
+            if (isJsonOutput()) {
+                out().println(ProtoJsonConverter.of(response));
             } else {
-                ExplainText.cluster(answer).forEach(out()::println);
+                ExplainFormatter.cluster(response).forEach(out()::println);
             }
         }
     }
 
     /// What both commands name.
-    abstract static class OfPartition extends ClientCommand {
+    abstract static class AbstractPartitionCommand extends ClientCommand {
         @Parameters(index = "0", paramLabel = "TOPIC")
         private String topic = "";
 
@@ -77,7 +77,7 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
 
         final TopicPartition partition() {
             if (partition < 0) {
-                throw new CommandFailure("partition " + partition + ": use 0 or more");
+                throw new CommandFailedException("partition " + partition + ": use 0 or more");
             }
             return new TopicPartition(topic, partition);
         }
@@ -96,14 +96,14 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
                 "  weir explain partition orders 0",
                 "  weir explain partition orders 0 --output json"
             })
-    static final class OnePartition extends OfPartition {
+    static final class ExplainPartition extends AbstractPartitionCommand {
         @Override
         void run(WeirClient client) {
-            var answer = client.admin().explainPartition(partition());
-            if (wantsJson()) {
-                out().println(ProtoJson.of(answer));
+            var response = client.admin().explainPartition(partition());
+            if (isJsonOutput()) {
+                out().println(ProtoJsonConverter.of(response));
             } else {
-                ExplainText.partition(partition(), answer).forEach(out()::println);
+                ExplainFormatter.partition(partition(), response).forEach(out()::println);
             }
         }
     }
@@ -120,20 +120,20 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
                 "  weir explain record orders 0 1234",
                 "  weir explain record orders 0 1234 --output json"
             })
-    static final class OneRecord extends OfPartition {
+    static final class ExplainRecord extends AbstractPartitionCommand {
         @Parameters(index = "2", paramLabel = "OFFSET")
         private long offset;
 
         @Override
         void run(WeirClient client) {
             if (offset < 0) {
-                throw new CommandFailure("offset " + offset + ": use 0 or more");
+                throw new CommandFailedException("offset " + offset + ": use 0 or more");
             }
-            var answer = client.admin().explainRecord(partition(), offset);
-            if (wantsJson()) {
-                out().println(ProtoJson.of(answer));
+            var response = client.admin().explainRecord(partition(), offset);
+            if (isJsonOutput()) {
+                out().println(ProtoJsonConverter.of(response));
             } else {
-                ExplainText.record(partition(), answer).forEach(out()::println);
+                ExplainFormatter.record(partition(), response).forEach(out()::println);
             }
         }
     }
@@ -150,17 +150,17 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
                 "  weir explain group billing",
                 "  weir explain group billing --output json"
             })
-    static final class OneGroup extends ClientCommand {
+    static final class ExplainGroup extends ClientCommand {
         @Parameters(paramLabel = "GROUP")
         private String group = "";
 
         @Override
         void run(WeirClient client) {
-            var answer = client.admin().explainGroup(group);
-            if (wantsJson()) {
-                out().println(ProtoJson.of(answer));
+            var response = client.admin().explainGroup(group);
+            if (isJsonOutput()) {
+                out().println(ProtoJsonConverter.of(response));
             } else {
-                ExplainText.group(group, answer).forEach(out()::println);
+                ExplainFormatter.group(group, response).forEach(out()::println);
             }
         }
     }

@@ -44,21 +44,21 @@ final class FormatCommand implements Callable<Integer> {
     @Option(names = "--config", required = true, paramLabel = "FILE")
     private Path file = Path.of("");
 
-    @ArgGroup private @Nullable Cluster cluster;
+    @ArgGroup private @Nullable ClusterOptions cluster;
 
     @Option(
             names = "--output",
             paramLabel = "text|json",
             defaultValue = "text",
             description = "Form of the answer. Default: ${DEFAULT-VALUE}.")
-    private ClientCommand.Output output = ClientCommand.Output.TEXT;
+    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
     /// One or the other.
-    static final class Cluster {
+    static final class ClusterOptions {
         /// Exclusive with the id: picocli refuses both, so that a missing id says it.
         @SuppressWarnings("UnusedVariable")
         @Option(names = "--new-cluster", description = "The first node of a new cluster.")
@@ -77,16 +77,16 @@ final class FormatCommand implements Callable<Integer> {
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
         boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
-        var voter = NodeFormat.format(config, clusterId);
+        var voter = NodeStorageFormatter.format(config, clusterId);
         if (isMetadataNew) {
             warnAboutRecords(config);
         }
         var out = spec.commandLine().getOut();
         // A broker outside of the quorum has no entry: in quorum.voters it would be waited for.
-        var isVoter = !config.isOutsideOfQuorum();
-        if (output == ClientCommand.Output.JSON) {
+        var isVoter = !config.isObserver();
+        if (output == ClientCommand.OutputFormat.JSON) {
             out.println(
-                    Json.object()
+                    JsonBuilder.object()
                             .put("clusterId", clusterId.toString())
                             .put("nodeId", config.nodeId())
                             .put("voter", isVoter ? voter.toString() : null)
@@ -110,7 +110,7 @@ final class FormatCommand implements Callable<Integer> {
     private void warnAboutRecords(BrokerConfig config) {
         var disk = new RealDisk();
         long partitions =
-                Stream.concat(Stream.of(config.dataDir()), config.logDirs().stream())
+                Stream.concat(Stream.of(config.dataDir()), config.extraDataDirs().stream())
                         .filter(disk::isDirectory)
                         .flatMap(directory -> disk.list(directory).stream())
                         .filter(
@@ -136,22 +136,22 @@ final class FormatCommand implements Callable<Integer> {
             if (configured != null) {
                 return configured;
             }
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "which cluster? --new-cluster for the first node, --cluster-id UUID for every"
                             + " other: the first one's format printed it");
         }
-        var wanted = cluster.id;
+        var requested = cluster.id;
         if (configured == null) {
-            return wanted == null ? UUID.randomUUID() : wanted;
+            return requested == null ? UUID.randomUUID() : requested;
         }
-        if (wanted == null || !wanted.equals(configured)) {
-            throw new CommandFailure(
+        if (requested == null || !requested.equals(configured)) {
+            throw new CommandFailedException(
                     "%s says cluster.id=%s: remove that line, or leave out %s"
                             .formatted(
                                     file,
                                     configured,
-                                    wanted == null ? "--new-cluster" : "--cluster-id"));
+                                    requested == null ? "--new-cluster" : "--cluster-id"));
         }
-        return wanted;
+        return requested;
     }
 }

@@ -39,7 +39,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         return List.of(
                 new Subcommand("list", ListGroups::new),
                 new Subcommand("describe", Describe::new),
-                new Subcommand("reset-offsets", Reset::new),
+                new Subcommand("reset-offsets", ResetOffsets::new),
                 new Subcommand("config", GroupConfigCommand::new),
                 new Subcommand("delete", Delete::new));
     }
@@ -59,28 +59,28 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var groups = client.admin().listGroups();
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 var listed =
                         groups.stream()
                                 .map(
                                         group ->
-                                                Json.object()
-                                                        .put("group", group.group())
-                                                        .put("state", word(group.state()))
-                                                        .put("members", group.members())
+                                                JsonBuilder.object()
+                                                        .put("group", group.groupId())
+                                                        .put("state", lowerCaseName(group.state()))
+                                                        .put("members", group.memberCount())
                                                         .put("kind", kind(group.isClassic())))
                                 .toList();
-                out().println(Json.object().put("groups", listed));
+                out().println(JsonBuilder.object().put("groups", listed));
                 return;
             }
             var table = new TextTable("GROUP", "KIND", "STATE", "MEMBERS");
             groups.forEach(
                     group ->
                             table.add(
-                                    group.group(),
+                                    group.groupId(),
                                     kind(group.isClassic()),
-                                    word(group.state()),
-                                    group.members()));
+                                    lowerCaseName(group.state()),
+                                    group.memberCount()));
             table.print(out());
         }
     }
@@ -106,16 +106,16 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var group = client.admin().describeGroup(name);
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(json(group));
                 return;
             }
             out().printf(
                             "group %s: %s, %d member(s), %s, coordinator %d%n",
-                            group.group(),
-                            word(group.state()),
+                            group.groupId(),
+                            lowerCaseName(group.state()),
                             group.members().size(),
-                            sharing(group),
+                            assignmentText(group),
                             group.coordinator());
             if (!group.members().isEmpty()) {
                 members(group).print(out());
@@ -125,9 +125,9 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             }
         }
 
-        private static String sharing(GroupDescription group) {
+        private static String assignmentText(GroupDescription group) {
             if (!group.isClassic()) {
-                return "assignor " + word(group.assignor());
+                return "assignor " + lowerCaseName(group.assignor());
             }
             return group.protocol().isEmpty()
                     ? "classic"
@@ -142,7 +142,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                         member.id(),
                         member.clientId(),
                         member.host(),
-                        member.instanceId(),
+                        member.groupInstanceId(),
                         state(member),
                         group.partitions().stream()
                                 .filter(partition -> partition.owner().equals(member.id()))
@@ -174,33 +174,33 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             return table;
         }
 
-        private static Json json(GroupDescription group) {
-            return Json.object()
-                    .put("group", group.group())
-                    .put("state", word(group.state()))
+        private static JsonBuilder json(GroupDescription group) {
+            return JsonBuilder.object()
+                    .put("group", group.groupId())
+                    .put("state", lowerCaseName(group.state()))
                     .put("coordinator", group.coordinator())
                     .put("kind", kind(group.isClassic()))
-                    .put("assignor", group.isClassic() ? null : word(group.assignor()))
+                    .put("assignor", group.isClassic() ? null : lowerCaseName(group.assignor()))
                     .put("protocolType", orNull(group.protocolType()))
                     .put("protocol", orNull(group.protocol()))
                     .put("members", group.members().stream().map(Describe::json).toList())
                     .put("partitions", group.partitions().stream().map(Describe::json).toList());
         }
 
-        private static Json json(GroupDescription.Member member) {
-            return Json.object()
+        private static JsonBuilder json(GroupDescription.Member member) {
+            return JsonBuilder.object()
                     .put("id", member.id())
                     .put("clientId", member.clientId())
                     .put("host", orNull(member.host()))
-                    .put("instanceId", orNull(member.instanceId()))
+                    .put("instanceId", orNull(member.groupInstanceId()))
                     .put("epoch", member.epoch())
                     .put("state", state(member))
                     .put("topics", member.topics())
                     .put("topicPattern", orNull(member.topicPattern()));
         }
 
-        private static Json json(GroupDescription.Partition partition) {
-            return Json.object()
+        private static JsonBuilder json(GroupDescription.Partition partition) {
+            return JsonBuilder.object()
                     .put("topic", partition.partition().topic())
                     .put("partition", partition.partition().partition())
                     .put("owner", orNull(partition.owner()))
@@ -223,10 +223,10 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                 "Examples:",
                 "  weir group reset-offsets billing --topic orders --to-earliest --dry-run",
                 "  weir group reset-offsets billing --topic orders:0,2 --to-timestamp"
-                    + " 2026-01-31T12:00:00Z",
+                        + " 2026-01-31T12:00:00Z",
                 "  weir group reset-offsets billing --topic orders --topic refunds --shift-by -100"
             })
-    static final class Reset extends ClientCommand {
+    static final class ResetOffsets extends ClientCommand {
         @Parameters(paramLabel = "GROUP", description = "May be one that has never read.")
         private String group = "";
 
@@ -261,7 +261,9 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             @Option(
                     names = "--to-timestamp",
                     paramLabel = "T",
-                    description = "To the first record at or after T, or the end: " + Times.FORMS)
+                    description =
+                            "To the first record at or after T, or the end: "
+                                    + TimestampParser.SYNTAX_HELP)
             private @Nullable String timestamp;
 
             @Option(
@@ -280,7 +282,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                 return timestamp == null
                         ? StartPosition.at(offset)
                         : StartPosition.atTimestamp(
-                                Times.parse(
+                                TimestampParser.parse(
                                         "--to-timestamp", timestamp, System.currentTimeMillis()));
             }
         }
@@ -291,24 +293,24 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             var admin = client.admin();
             var partitions = new ArrayList<TopicPartition>();
             for (var each : topics) {
-                var words = each.split(":", 2);
+                var parts = each.split(":", 2);
                 partitions.addAll(
-                        words.length == 1
-                                ? admin.partitionsOf(each)
-                                : partitions(words[0], words[1]));
+                        parts.length == 1
+                                ? admin.partitionsFor(each)
+                                : partitions(parts[0], parts[1]));
             }
             var resets =
                     target.records != null
                             ? admin.shiftOffsets(group, partitions, target.records, dryRun)
                             : admin.resetOffsets(group, partitions, position, dryRun);
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
-                                Json.object()
+                                JsonBuilder.object()
                                         .put("group", group)
                                         .put("dryRun", dryRun)
                                         .put(
                                                 "partitions",
-                                                resets.stream().map(Reset::json).toList()));
+                                                resets.stream().map(ResetOffsets::json).toList()));
             } else {
                 var table = new TextTable("TOPIC", "PARTITION", "OLD OFFSET", "NEW OFFSET");
                 resets.forEach(
@@ -333,7 +335,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                 }
                 return partitions;
             } catch (IllegalArgumentException e) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         "--topic %s:%s: use TOPIC, or TOPIC:P[,P..] with numbers of partitions"
                                 .formatted(topic, numbers),
                         e);
@@ -352,8 +354,8 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             }
         }
 
-        private static Json json(OffsetReset reset) {
-            return Json.object()
+        private static JsonBuilder json(OffsetReset reset) {
+            return JsonBuilder.object()
                     .put("topic", reset.partition().topic())
                     .put("partition", reset.partition().partition())
                     .put("oldOffset", orNull(reset.oldOffset()))
@@ -376,8 +378,8 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         void run(WeirClient client) {
             client.admin().deleteGroup(group);
             out().println(
-                            wantsJson()
-                                    ? Json.object().put("deleted", group)
+                            isJsonOutput()
+                                    ? JsonBuilder.object().put("deleted", group)
                                     : "group " + group + " deleted");
         }
     }
@@ -386,7 +388,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
         return isClassic ? "classic" : "consumer";
     }
 
-    private static String word(Enum<?> value) {
+    private static String lowerCaseName(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.client.ConfigScope;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
-import dev.weir.metadata.config.Unit;
+import dev.weir.metadata.config.ConfigUnit;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -47,15 +47,15 @@ final class GroupConfigCommand extends ClientCommand {
 
     @Override
     void run(WeirClient client) {
-        var scope = new ConfigScope.Group(group);
+        var scope = new ConfigResource.Group(group);
         if (!configs.isEmpty() || !removed.isEmpty()) {
             client.admin().alterConfigs(scope, configs, removed);
         }
         var values = client.admin().describeConfigs(scope);
-        if (wantsJson()) {
-            var json = Json.object();
+        if (isJsonOutput()) {
+            var json = JsonBuilder.object();
             values.forEach(value -> json.put(value.name(), value.value()));
-            out().println(Json.object().put("group", group).put("configs", json));
+            out().println(JsonBuilder.object().put("group", group).put("configs", json));
             return;
         }
         var table = new TextTable("KEY", "VALUE", "SOURCE");
@@ -63,7 +63,7 @@ final class GroupConfigCommand extends ClientCommand {
                 value ->
                         table.add(
                                 value.name(),
-                                Unit.describe(value.name(), value.value()),
+                                ConfigUnit.describe(value.name(), value.value()),
                                 value.source()));
         table.print(out());
     }

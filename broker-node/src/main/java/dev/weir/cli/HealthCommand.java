@@ -46,7 +46,7 @@ final class HealthCommand extends ClientCommand {
 
     @Option(
             names = "--timeout",
-            converter = Units.Seconds.class,
+            converter = UnitConverters.Seconds.class,
             paramLabel = "SECONDS",
             defaultValue = "300",
             description = "How long --wait waits. Default: ${DEFAULT-VALUE}.")
@@ -54,8 +54,8 @@ final class HealthCommand extends ClientCommand {
 
     /// The node that is asked may be the one that was just started again.
     @Override
-    long reachMs() {
-        return wait ? TimeUnit.SECONDS.toMillis(timeoutS) : super.reachMs();
+    long reachableTimeoutMs() {
+        return wait ? TimeUnit.SECONDS.toMillis(timeoutS) : super.reachableTimeoutMs();
     }
 
     @Override
@@ -73,12 +73,12 @@ final class HealthCommand extends ClientCommand {
         }
         print(health);
         if (wait && !health.getReady()) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "the cluster is not ready after %d s; 'weir explain cluster' shows the remedies"
                             .formatted(timeoutS));
         }
         if (!wait && !isHealthy(health)) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "the cluster's health is %s; 'weir explain cluster' shows the remedies"
                             .formatted(status(health)));
         }
@@ -87,7 +87,7 @@ final class HealthCommand extends ClientCommand {
     private static ExplainClusterResponse query(WeirClient client) {
         try {
             return client.admin().explainCluster();
-        } catch (ClientException.Unreachable | ClientException.Refused e) {
+        } catch (ClientException.Unreachable | ClientException.Rejected e) {
             return unknown("no answer: " + e.getMessage());
         }
     }
@@ -100,9 +100,9 @@ final class HealthCommand extends ClientCommand {
     }
 
     private void print(ExplainClusterResponse health) {
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("status", status(health))
                                     .put("healthy", isHealthy(health))
                                     .put("ready", health.getReady())
@@ -110,7 +110,7 @@ final class HealthCommand extends ClientCommand {
                                     .put(
                                             "findings",
                                             health.getFindingsList().stream()
-                                                    .map(ProtoJson::of)
+                                                    .map(ProtoJsonConverter::of)
                                                     .toList()));
         } else {
             out().println(

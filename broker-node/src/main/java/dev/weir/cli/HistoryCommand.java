@@ -27,7 +27,7 @@ import java.time.Instant;
         })
 final class HistoryCommand extends ClientCommand {
 
-    private static final int MAX = 1_000;
+    private static final int MAX_ENTRIES = 1_000;
 
     @Parameters(
             paramLabel = "TEXT",
@@ -44,12 +44,12 @@ final class HistoryCommand extends ClientCommand {
 
     @Override
     void run(WeirClient client) {
-        if (max < 1 || max > MAX) {
-            throw new CommandFailure("--max " + max + ": use 1 to " + MAX);
+        if (max < 1 || max > MAX_ENTRIES) {
+            throw new CommandFailedException("--max " + max + ": use 1 to " + MAX_ENTRIES);
         }
         var changes = client.admin().listChanges(text, max);
-        if (wantsJson()) {
-            changes.forEach(change -> out().println(ProtoJson.of(change)));
+        if (isJsonOutput()) {
+            changes.forEach(change -> out().println(ProtoJsonConverter.of(change)));
             return;
         }
         changes.forEach(change -> out().println(line(change)));

@@ -35,11 +35,11 @@ final class LatencyHistogram {
     ///
     /// @param fraction 0 exclusive to 1 inclusive
     synchronized double percentileMs(double fraction) {
-        var wanted = Math.max(1, (long) Math.ceil(fraction * total));
+        var rank = Math.max(1, (long) Math.ceil(fraction * total));
         var seen = 0L;
         for (var i = 0; i < BUCKETS && total > 0; i++) {
             seen += counts[i];
-            if (seen >= wanted) {
+            if (seen >= rank) {
                 return toMs(Math.min(maxNs, upperEnd(i)));
             }
         }
@@ -51,8 +51,8 @@ final class LatencyHistogram {
     }
 
     /// The part of the JSON line that benchmarks print.
-    Json toJson() {
-        return Json.object()
+    JsonBuilder toJson() {
+        return JsonBuilder.object()
                 .put("p50", percentileMs(0.50))
                 .put("p99", percentileMs(0.99))
                 .put("p999", percentileMs(0.999))

@@ -15,51 +15,51 @@ final class LineReader {
     private static final int BUFFER_BYTES = 256 * 1024;
 
     private final InputStream in;
-    private final int lineBytesMax;
+    private final int maxLineBytes;
     private final byte delimiter;
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private int position;
     private int limit;
     private long lines;
-    private boolean isLastLineOpen;
+    private boolean isLastLineUnterminated;
 
-    /// @param lineBytesMax longest line taken, without its `\n`; a longer one is an error, not
+    /// @param maxLineBytes longest line taken, without its `\n`; a longer one is an error, not
     ///   memory
-    LineReader(InputStream in, int lineBytesMax) {
-        this(in, lineBytesMax, (byte) '\n');
+    LineReader(InputStream in, int maxLineBytes) {
+        this(in, maxLineBytes, (byte) '\n');
     }
 
     /// @param delimiter what ends a line in place of `\n`
-    LineReader(InputStream in, int lineBytesMax, byte delimiter) {
+    LineReader(InputStream in, int maxLineBytes, byte delimiter) {
         this.in = in;
-        this.lineBytesMax = lineBytesMax;
+        this.maxLineBytes = maxLineBytes;
         this.delimiter = delimiter;
     }
 
     /// The next line without its `\n`, or null at the end.
     ///
-    /// @throws CommandFailure when the line is too long
+    /// @throws CommandFailedException when the line is too long
     byte @Nullable [] next() throws IOException {
-        byte[] head = new byte[0];
+        byte[] prefix = new byte[0];
         while (true) {
             if (position == limit) {
                 position = 0;
                 limit = Math.max(0, in.read(buffer));
                 if (limit == 0) {
-                    return end(head);
+                    return end(prefix);
                 }
             }
             var start = position;
             while (position < limit && buffer[position] != delimiter) {
                 position++;
             }
-            var line = join(head, start, position);
+            var line = join(prefix, start, position);
             if (position < limit) {
                 position++;
                 lines++;
                 return line;
             }
-            head = line;
+            prefix = line;
         }
     }
 
@@ -69,28 +69,28 @@ final class LineReader {
     }
 
     /// Whether the input ended without a `\n`, so that writing every line with one adds a byte.
-    boolean isLastLineOpen() {
-        return isLastLineOpen;
+    boolean isLastLineUnterminated() {
+        return isLastLineUnterminated;
     }
 
-    private byte @Nullable [] end(byte[] head) {
-        if (head.length == 0) {
+    private byte @Nullable [] end(byte[] prefix) {
+        if (prefix.length == 0) {
             return null;
         }
         lines++;
-        isLastLineOpen = true;
-        return head;
+        isLastLineUnterminated = true;
+        return prefix;
     }
 
-    private byte[] join(byte[] head, int from, int to) {
-        var length = head.length + (to - from);
-        if (length > lineBytesMax) {
-            throw new CommandFailure(
+    private byte[] join(byte[] prefix, int from, int to) {
+        var length = prefix.length + (to - from);
+        if (length > maxLineBytes) {
+            throw new CommandFailedException(
                     "line %d is longer than %d bytes, the largest record: split it"
-                            .formatted(lines + 1, lineBytesMax));
+                            .formatted(lines + 1, maxLineBytes));
         }
-        var line = Arrays.copyOf(head, length);
-        System.arraycopy(buffer, from, line, head.length, to - from);
+        var line = Arrays.copyOf(prefix, length);
+        System.arraycopy(buffer, from, line, prefix.length, to - from);
         return line;
     }
 }

@@ -40,7 +40,7 @@ final class ListTopicsCommand extends ClientCommand {
     @Override
     void run(WeirClient client) {
         var topics = client.admin().listTopics(false);
-        if (!isLong && !wantsJson()) {
+        if (!isLong && !isJsonOutput()) {
             topics.forEach(topic -> out().println(topic.name()));
             return;
         }
@@ -48,9 +48,9 @@ final class ListTopicsCommand extends ClientCommand {
         Map<String, TopicImage> images =
                 client.admin().metadata(OptionalLong.empty()).getImage().getTopicsList().stream()
                         .collect(toMap(TopicImage::getName, image -> image));
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             var listed = topics.stream().map(topic -> json(topic, image(images, topic))).toList();
-            out().println(Json.object().put("topics", listed));
+            out().println(JsonBuilder.object().put("topics", listed));
             return;
         }
         var table =
@@ -61,7 +61,7 @@ final class ListTopicsCommand extends ClientCommand {
                     topic.name(),
                     topic.partitions(),
                     topic.replicationFactor(),
-                    count(image, ListTopicsCommand::isShort),
+                    count(image, ListTopicsCommand::isUnderReplicated),
                     count(image, partition -> !partition.hasLeader()),
                     directoryId(topic.id()));
         }
@@ -73,23 +73,25 @@ final class ListTopicsCommand extends ClientCommand {
         return images.getOrDefault(topic.name(), TopicImage.getDefaultInstance());
     }
 
-    private static Json json(TopicListing topic, TopicImage image) {
-        return Json.object()
+    private static JsonBuilder json(TopicListing topic, TopicImage image) {
+        return JsonBuilder.object()
                 .put("topic", topic.name())
                 .put("topicId", topic.id())
                 .put("directoryId", directoryId(topic.id()))
                 .put("partitions", topic.partitions())
                 .put("replicationFactor", topic.replicationFactor())
-                .put("underReplicatedPartitions", count(image, ListTopicsCommand::isShort))
+                .put(
+                        "underReplicatedPartitions",
+                        count(image, ListTopicsCommand::isUnderReplicated))
                 .put("offlinePartitions", count(image, partition -> !partition.hasLeader()));
     }
 
-    private static boolean isShort(PartitionDescription partition) {
+    private static boolean isUnderReplicated(PartitionDescription partition) {
         return partition.getIsrCount() < partition.getReplicasCount();
     }
 
-    private static long count(TopicImage image, Predicate<PartitionDescription> which) {
-        return image.getPartitionsList().stream().filter(which).count();
+    private static long count(TopicImage image, Predicate<PartitionDescription> predicate) {
+        return image.getPartitionsList().stream().filter(predicate).count();
     }
 
     /// As it stands in the names of directories: 8-4-4-4-12.

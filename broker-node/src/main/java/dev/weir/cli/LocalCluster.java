@@ -29,14 +29,15 @@ import java.util.stream.Collectors;
 final class LocalCluster {
 
     /// Three nodes share a machine with those who try them out.
-    private static final String HEAP_OF_SEVERAL = "256m";
+    private static final String MULTI_NODE_HEAP = "256m";
 
-    private static final String HEAP_OF_ONE = "512m";
+    private static final String SINGLE_NODE_HEAP = "512m";
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final TreeMap<Integer, BrokerConfig> settings = new TreeMap<>();
     private final TreeMap<Integer, Path> configs = new TreeMap<>();
-    private final ConcurrentSkipListMap<Integer, NodeProcess> nodes = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<Integer, LocalNodeProcess> nodes =
+            new ConcurrentSkipListMap<>();
     private final List<String> jvmOptions = new ArrayList<>();
 
     /// Starts nothing yet.
@@ -49,8 +50,8 @@ final class LocalCluster {
             settings.put(config.nodeId(), config);
             configs.put(config.nodeId(), file);
         }
-        var usual = files.size() == 1 ? HEAP_OF_ONE : HEAP_OF_SEVERAL;
-        this.jvmOptions.addAll(OwnProgram.heapOptions(System.getenv(), usual));
+        var defaultHeap = files.size() == 1 ? SINGLE_NODE_HEAP : MULTI_NODE_HEAP;
+        this.jvmOptions.addAll(SelfLauncher.heapOptions(System.getenv(), defaultHeap));
         this.jvmOptions.addAll(jvmOptions);
     }
 
@@ -58,22 +59,23 @@ final class LocalCluster {
     /// for as long as all processes are alive.
     ///
     /// @param err receives progress lines if the start is slow
-    /// @throws CommandFailure if a port is taken or a node ends; the other nodes keep running
+    /// @throws CommandFailedException if a port is taken or a node ends; the other nodes keep
+    ///   running
     void start(PrintWriter err) {
         for (var config : settings.values()) {
             config.warnings().forEach(line -> err.println("warning: " + line));
         }
         err.flush();
-        settings.values().forEach(DevDirectory::checkPortsAreFree);
-        configs.forEach((id, config) -> nodes.put(id, NodeProcess.start(config, jvmOptions)));
+        settings.values().forEach(DevClusterDirectory::checkPortsAreFree);
+        configs.forEach((id, config) -> nodes.put(id, LocalNodeProcess.start(config, jvmOptions)));
         try (var client = WeirClient.connect(bootstrap())) {
-            new StartupWait(err, System::nanoTime).await(() -> pendingStart(client));
+            new ClusterStartupWaiter(err, System::nanoTime).await(() -> pendingStart(client));
         }
     }
 
     private Optional<String> pendingStart(WeirClient client) {
         // All nodes are checked: the others would wait forever for a majority that has ended.
-        nodes.values().forEach(NodeProcess::checkStart);
+        nodes.values().forEach(LocalNodeProcess::checkStart);
         for (var node : nodes.entrySet()) {
             if (!node.getValue().isReady()) {
                 return Optional.of(
@@ -88,7 +90,7 @@ final class LocalCluster {
 
     /// Starts one node again. Does not wait for it.
     void restart(int id) {
-        nodes.put(id, NodeProcess.start(config(id), jvmOptions));
+        nodes.put(id, LocalNodeProcess.start(config(id), jvmOptions));
     }
 
     /// Waits until every node that runs is registered and unfenced.
@@ -97,12 +99,12 @@ final class LocalCluster {
         while (!areServing(client)) {
             for (var node : nodes.values()) {
                 if (!node.isAlive()) {
-                    throw new CommandFailure(
+                    throw new CommandFailedException(
                             "the node of " + node.config() + " ended: " + node.lastLogLine());
                 }
             }
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         "not every node serves after "
                                 + timeout.toSeconds()
                                 + " s: see server.log beside "
@@ -120,12 +122,12 @@ final class LocalCluster {
             try {
                 client.admin().createTopic(topic, false);
                 return;
-            } catch (ClientException.Refused e) {
+            } catch (ClientException.Rejected e) {
                 if (!e.reason().equals("INVALID_REPLICATION_FACTOR")
                         || System.nanoTime() - deadlineNs > 0) {
                     throw e;
                 }
-                awaitServing(client, left(deadlineNs));
+                awaitServing(client, remaining(deadlineNs));
             }
         }
     }
@@ -145,14 +147,14 @@ final class LocalCluster {
 
     /// kill -9 of every node.
     void killAll() {
-        nodes.values().forEach(NodeProcess::signalKill);
-        nodes.values().forEach(NodeProcess::kill);
+        nodes.values().forEach(LocalNodeProcess::signalKill);
+        nodes.values().forEach(LocalNodeProcess::kill);
     }
 
     /// SIGTERM to every node at once, then waits; kill -9 for those that take longer than 20 s.
     void stopAll() {
-        nodes.values().forEach(NodeProcess::signalStop);
-        nodes.values().forEach(NodeProcess::stop);
+        nodes.values().forEach(LocalNodeProcess::signalStop);
+        nodes.values().forEach(LocalNodeProcess::stop);
     }
 
     /// The nodes' ids, ascending.
@@ -165,7 +167,7 @@ final class LocalCluster {
         return node != null && node.isAlive();
     }
 
-    NodeProcess node(int id) {
+    LocalNodeProcess node(int id) {
         return Objects.requireNonNull(nodes.get(id), "node " + id);
     }
 
@@ -185,7 +187,7 @@ final class LocalCluster {
     /// Where a browser finds a node's console; null if it has none.
     static @Nullable String console(BrokerConfig settings) {
         var address = settings.consoleAddress();
-        return address == null || !settings.get(BrokerConfigKey.CONSOLE)
+        return address == null || !settings.get(BrokerConfigKey.CONSOLE_ENABLE)
                 ? null
                 : "http://" + address;
     }
@@ -195,7 +197,7 @@ final class LocalCluster {
         return ids().stream().map(this::address).collect(Collectors.joining(","));
     }
 
-    private static Duration left(long deadlineNs) {
+    private static Duration remaining(long deadlineNs) {
         return Duration.ofNanos(Math.max(1, deadlineNs - System.nanoTime()));
     }
 }

@@ -5,7 +5,7 @@ import dev.weir.log.LogException;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
-import dev.weir.log.inspection.LogInspection;
+import dev.weir.log.inspection.LogInspector;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
@@ -51,7 +51,7 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
     }
 
     /// What both commands read.
-    abstract static class Offline implements Callable<Integer>, InspectionVisitor {
+    abstract static class AbstractOfflineCommand implements Callable<Integer>, InspectionVisitor {
         @Parameters(
                 paramLabel = "DIR|SEGMENT",
                 description = "A segment file, or a directory: every segment below it.")
@@ -62,7 +62,7 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
                 paramLabel = "text|json",
                 defaultValue = "text",
                 description = "Form of the answer. Default: ${DEFAULT-VALUE}.")
-        private ClientCommand.Output output = ClientCommand.Output.TEXT;
+        private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
 
         @Spec
         @SuppressWarnings("NullAway.Init") // set by picocli
@@ -71,7 +71,7 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
         /// All was read.
         ///
         /// @return the exit code
-        abstract int finish(LogInspection.Summary summary);
+        abstract int finish(LogInspector.Summary summary);
 
         @Override
         public final Integer call() {
@@ -80,28 +80,28 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
             return code;
         }
 
-        private LogInspection.Summary inspect() {
+        private LogInspector.Summary inspect() {
             try {
-                var summary = LogInspection.inspect(new RealDisk(), path, this);
+                var summary = LogInspector.inspect(new RealDisk(), path, this);
                 if (summary.segments() == 0) {
-                    throw new CommandFailure(
+                    throw new CommandFailedException(
                             "there is no segment below " + path + ": name another directory");
                 }
                 return summary;
             } catch (LogException.MissingFileException e) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         e.path().equals(path)
                                 ? path + " is neither a file nor a directory: name one"
                                 : e.path() + " went away: stop the node first",
                         e);
             } catch (IllegalArgumentException e) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         path + " is not a segment: name a file like 00000000000000000000.log", e);
             }
         }
 
-        final boolean wantsJson() {
-            return output == ClientCommand.Output.JSON;
+        final boolean isJsonOutput() {
+            return output == ClientCommand.OutputFormat.JSON;
         }
 
         final void println(Object line) {
@@ -127,21 +127,21 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
                 "  weir log dump weir-data/node-1/data --output json",
                 "  weir log dump weir-data/node-1/data --records"
             })
-    static final class Dump extends Offline {
+    static final class Dump extends AbstractOfflineCommand {
 
         @Option(names = "--records", description = "Each batch's records as well, as JSON lines.")
         private boolean records;
 
         @Override
         public void segment(Path file, long baseOffset, String state) {
-            if (!wantsJson()) {
+            if (!isJsonOutput()) {
                 println(file + " (" + state + ")");
             }
         }
 
         @Override
         public void batch(InspectedBatch header, RecordBatch batch) {
-            println(wantsJson() ? json(header, batch) : text(header, batch));
+            println(isJsonOutput() ? json(header, batch) : text(header, batch));
             if (records && !batch.isControl()) {
                 records(header, batch);
             }
@@ -151,8 +151,8 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
             try {
                 var reader = RecordReader.open(batch);
                 while (reader.hasNext()) {
-                    var json = RecordJson.of(reader.next());
-                    println(wantsJson() ? json : "    " + json);
+                    var json = RecordJsonFormatter.of(reader.next());
+                    println(isJsonOutput() ? json : "    " + json);
                 }
             } catch (RecordFormatException e) {
                 problem(header.file(), header.position(), "records: " + e.getMessage());
@@ -161,7 +161,7 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
 
         @Override
         public void note(Path file, long position, String text) {
-            if (!wantsJson()) {
+            if (!isJsonOutput()) {
                 println("  " + at(position, text));
             }
         }
@@ -170,18 +170,20 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
         public void problem(Path file, long position, String text) {
             var line = at(position, text);
             println(
-                    wantsJson()
-                            ? Json.object().put("segment", file.toString()).put("problem", line)
+                    isJsonOutput()
+                            ? JsonBuilder.object()
+                                    .put("segment", file.toString())
+                                    .put("problem", line)
                             : "  PROBLEM " + line);
         }
 
         @Override
-        int finish(LogInspection.Summary summary) {
+        int finish(LogInspector.Summary summary) {
             return 0;
         }
 
-        private static Json json(InspectedBatch header, RecordBatch batch) {
-            return Json.object()
+        private static JsonBuilder json(InspectedBatch header, RecordBatch batch) {
+            return JsonBuilder.object()
                     .put("segment", header.file().toString())
                     .put("position", header.position())
                     .put("baseOffset", header.baseOffset())
@@ -231,25 +233,25 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
                 "Exit code 1 when something is wrong."
             },
             footer = {"", "Examples:", "  weir log verify weir-data/node-1/data"})
-    static final class Verify extends Offline {
+    static final class Verify extends AbstractOfflineCommand {
 
         /// A damaged disk has more to tell than anyone reads; the count goes on.
-        private static final int SHOWN_MAX = 1_000;
+        private static final int MAX_PRINTED_PROBLEMS = 1_000;
 
         private final List<String> problems = new ArrayList<>();
 
         @Override
         public void problem(Path file, long position, String text) {
-            if (problems.size() < SHOWN_MAX) {
+            if (problems.size() < MAX_PRINTED_PROBLEMS) {
                 problems.add(file + ": " + at(position, text));
             }
         }
 
         @Override
-        int finish(LogInspection.Summary summary) {
-            if (wantsJson()) {
+        int finish(LogInspector.Summary summary) {
+            if (isJsonOutput()) {
                 println(
-                        Json.object()
+                        JsonBuilder.object()
                                 .put("segments", summary.segments())
                                 .put("batches", summary.batches())
                                 .put("records", summary.records())

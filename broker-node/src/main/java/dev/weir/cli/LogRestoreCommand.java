@@ -9,7 +9,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
-import dev.weir.log.inspection.LogInspection;
+import dev.weir.log.inspection.LogInspector;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
@@ -76,27 +76,27 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                 TopicIdPartition.ofDirectoryName(
                         String.valueOf(directory.toAbsolutePath().normalize().getFileName()));
         if (id.isEmpty() || !Files.isDirectory(directory)) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     directory
                             + " is not a partition directory: use a path that 'weir broker"
                             + " delete-orphans NODE --dry-run' lists");
         }
         int target =
-                TopicArguments.partitions(
+                PartitionArgumentResolver.partitions(
                                 client, topic, partition == null ? id.get().partition() : partition)
                         .getFirst()
                         .partition();
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             sink = record -> send(producer, target, record);
-            LogInspection.inspect(new RealDisk(), directory, this);
+            LogInspector.inspect(new RealDisk(), directory, this);
             while (!producer.flush(Duration.ofSeconds(1))) {
                 requireNoFailure();
             }
         }
         requireNoFailure();
         out().println(
-                        wantsJson()
-                                ? Json.object()
+                        isJsonOutput()
+                                ? JsonBuilder.object()
                                         .put("topic", topic)
                                         .put("partition", target)
                                         .put("records", records)
@@ -104,7 +104,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                                 : "restored %d record(s) to partition %d of %s"
                                         .formatted(records, target, topic));
         if (problems > 0) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     directory
                             + " is corrupt, so records may be missing: use the copy of another"
                             + " node");
@@ -128,7 +128,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     private void requireNoFailure() {
         var cause = failure.get();
         if (cause != null) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "a record was not written, so the copy in %s is incomplete: %s"
                             .formatted(topic, cause.getMessage()),
                     cause);

@@ -2,10 +2,10 @@
 package dev.weir.cli;
 
 import dev.weir.broker.config.HostPort;
-import dev.weir.cli.migrate.Comparison;
-import dev.weir.cli.migrate.Migration;
-import dev.weir.cli.migrate.PlannedTopic;
-import dev.weir.cli.migrate.Security;
+import dev.weir.cli.migrate.KafkaMigration;
+import dev.weir.cli.migrate.PartitionVerifier;
+import dev.weir.cli.migrate.SourceSecurityConfig;
+import dev.weir.cli.migrate.TopicMigrationPlan;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -46,8 +46,8 @@ import java.util.function.Predicate;
         })
 final class MigrateCommand extends ClientCommand {
 
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long SAY_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REPORT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
     private static final int BYTES_PER_MB = 1_000_000;
 
     @Option(
@@ -82,43 +82,49 @@ final class MigrateCommand extends ClientCommand {
             description =
                     "Ends when everything is copied and nobody has written there for two seconds;"
                             + " then sets the groups' offsets and compares both sides.")
-    private boolean isFinish;
+    private boolean isCutover;
 
     @Option(names = "--no-verify", description = "With --cutover: does not read everything again.")
-    private boolean isNotCompared;
+    private boolean skipsVerification;
 
-    private volatile boolean isAnswered;
+    private volatile boolean hasSourceResponded;
 
     @Override
-    Optional<WaitNotice.Cause> waitingFor() {
-        return isAnswered
+    Optional<WaitReporter.Cause> waitingFor() {
+        return hasSourceResponded
                 ? Optional.empty()
-                : Optional.of(new WaitNotice.Cause("KAFKA", from + " has not answered yet"));
+                : Optional.of(new WaitReporter.Cause("KAFKA", from + " has not answered yet"));
     }
 
     @Override
     void run(WeirClient client) {
         var brokers = Arrays.stream(from.split(",", -1)).map(MigrateCommand::broker).toList();
-        var security = fromConfig == null ? Security.NONE : Security.read(fromConfig);
-        try (var migration = new Migration(brokers, security, client)) {
-            var plan = migration.plan(wanted());
-            isAnswered = true;
+        var security =
+                fromConfig == null
+                        ? SourceSecurityConfig.NONE
+                        : SourceSecurityConfig.read(fromConfig);
+        try (var migration = new KafkaMigration(brokers, security, client)) {
+            var plan = migration.plan(topicFilter());
+            hasSourceResponded = true;
             for (var name : topics) {
-                if (plan.stream().map(PlannedTopic::name).noneMatch(patterns(List.of(name)))) {
-                    throw new CommandFailure("there is no topic %s at %s".formatted(name, from));
+                if (plan.stream()
+                        .map(TopicMigrationPlan::name)
+                        .noneMatch(patterns(List.of(name)))) {
+                    throw new CommandFailedException(
+                            "there is no topic %s at %s".formatted(name, from));
                 }
             }
             if (plan.isEmpty()) {
-                throw new CommandFailure("there is no topic to copy at " + from);
+                throw new CommandFailedException("there is no topic to copy at " + from);
             }
-            show(plan);
+            printPlan(plan);
             if (isDryRun) {
                 err().println("dry run: nothing was copied");
                 return;
             }
             migration.start(plan);
             copy(migration);
-            finish(migration);
+            cutOver(migration);
         }
     }
 
@@ -126,15 +132,16 @@ final class MigrateCommand extends ClientCommand {
         try {
             return HostPort.parse(text.strip());
         } catch (IllegalArgumentException e) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "--from %s: %s, for example kafka-1:9092".formatted(text, e.getMessage()), e);
         }
     }
 
-    private Predicate<String> wanted() {
-        var in = patterns(topics);
-        var out = patterns(excluded);
-        return name -> (topics.isEmpty() || in.test(name)) && !out.test(name);
+    private Predicate<String> topicFilter() {
+        var includedFilter = patterns(topics);
+        var excludedFilter = patterns(excluded);
+        return name ->
+                (topics.isEmpty() || includedFilter.test(name)) && !excludedFilter.test(name);
     }
 
     private static Predicate<String> patterns(List<String> names) {
@@ -145,8 +152,8 @@ final class MigrateCommand extends ClientCommand {
         return name -> matchers.stream().anyMatch(matcher -> matcher.matches(Path.of(name)));
     }
 
-    private void show(List<PlannedTopic> plan) {
-        if (wantsJson()) {
+    private void printPlan(List<TopicMigrationPlan> plan) {
+        if (isJsonOutput()) {
             return;
         }
         var table = new TextTable("TOPIC", "PARTITIONS", "RECORDS", "SETTINGS", "HERE");
@@ -156,12 +163,12 @@ final class MigrateCommand extends ClientCommand {
                     topic.partitions(),
                     topic.records(),
                     topic.settings().isEmpty() ? "-" : topic.settings(),
-                    here(topic));
+                    targetAction(topic));
         }
         table.print(out());
         out().flush();
         plan.stream()
-                .filter(topic -> !topic.unknown().isEmpty())
+                .filter(topic -> !topic.unsupportedConfigs().isEmpty())
                 .forEach(
                         topic ->
                                 err().println(
@@ -169,12 +176,14 @@ final class MigrateCommand extends ClientCommand {
                                                         .formatted(
                                                                 topic.name(),
                                                                 String.join(
-                                                                        ", ", topic.unknown()))));
+                                                                        ", ",
+                                                                        topic
+                                                                                .unsupportedConfigs()))));
         err().flush();
     }
 
-    private static String here(PlannedTopic topic) {
-        int more = topic.partitions() - topic.partitionsHere();
+    private static String targetAction(TopicMigrationPlan topic) {
+        int more = topic.partitions() - topic.targetPartitions();
         if (topic.isNew()) {
             return "is made";
         }
@@ -182,19 +191,19 @@ final class MigrateCommand extends ClientCommand {
     }
 
     /// Follows until it is to end, and says now and then how far it is.
-    private void copy(Migration migration) {
-        var progress = new Progress(err());
-        long sayNs = System.nanoTime() + SAY_NS;
-        while (!isFinish || !migration.isQuiet() || !isAllTaken(migration, progress)) {
-            migration.check();
+    private void copy(KafkaMigration migration) {
+        var progress = new ProgressLine(err());
+        long nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
+        while (!isCutover || !migration.isQuiet() || !syncTopics(migration, progress)) {
+            migration.throwIfFailed();
             progress.update(() -> state(migration));
-            if (System.nanoTime() - sayNs > 0) {
+            if (System.nanoTime() - nextReportNs > 0) {
                 progress.done();
-                say(state(migration));
-                var _ = isAllTaken(migration, progress);
-                sayNs = System.nanoTime() + SAY_NS;
+                printStatus(state(migration));
+                var _ = syncTopics(migration, progress);
+                nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
         progress.done();
     }
@@ -202,70 +211,74 @@ final class MigrateCommand extends ClientCommand {
     /// Takes up what was added there meanwhile.
     ///
     /// @return `false` if there was something, or nobody says
-    private boolean isAllTaken(Migration migration, Progress progress) {
-        var added = migration.grow(wanted());
+    private boolean syncTopics(KafkaMigration migration, ProgressLine progress) {
+        var added = migration.copyNewTopics(topicFilter());
         if (added.isPresent() && !added.get().isEmpty()) {
             progress.done();
-            show(added.get());
+            printPlan(added.get());
         }
         return added.isPresent() && added.get().isEmpty();
     }
 
-    private static String state(Migration migration) {
+    private static String state(KafkaMigration migration) {
         return "copied %,d MB, %,d records to go"
-                        .formatted(migration.copiedBytes() / BYTES_PER_MB, migration.missing())
-                + migration.trouble().map(why -> "; " + why).orElse("");
+                        .formatted(migration.copiedBytes() / BYTES_PER_MB, migration.lag())
+                + migration.blocker().map(reason -> "; " + reason).orElse("");
     }
 
-    private void say(String line) {
+    private void printStatus(String line) {
         err().println(line);
         err().flush();
     }
 
-    private void finish(Migration migration) {
+    private void cutOver(KafkaMigration migration) {
         migration.stop();
-        for (var topic : migration.gone()) {
-            say("warning: " + topic + " was deleted there; what was copied of it stays here");
+        for (var topic : migration.deletedTopics()) {
+            printStatus(
+                    "warning: " + topic + " was deleted there; what was copied of it stays here");
         }
         var groups = migration.copyGroups();
-        groups.left().forEach(why -> say("warning: " + why));
-        Comparison.Result compared = null;
-        if (!isNotCompared) {
-            say("comparing ...");
-            compared = migration.compare();
-            if (compared.unjudged() > 0) {
-                say(
+        groups.warnings().forEach(reason -> printStatus("warning: " + reason));
+        PartitionVerifier.Result verification = null;
+        if (!skipsVerification) {
+            printStatus("comparing ...");
+            verification = migration.verify();
+            if (verification.unverified() > 0) {
+                printStatus(
                         ("warning: %,d records of compacted topics are on one side only, too many"
                                         + " to look for newer ones of their keys")
-                                .formatted(compared.unjudged()));
+                                .formatted(verification.unverified()));
             }
         }
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("topics", migration.topics())
                                     .put("groups", groups.groups())
                                     .put("copiedBytes", migration.copiedBytes())
-                                    .put("equalRecords", compared == null ? null : compared.equal())
+                                    .put(
+                                            "equalRecords",
+                                            verification == null ? null : verification.equal())
                                     .put(
                                             "removedRecords",
-                                            compared == null ? null : compared.removed()));
+                                            verification == null ? null : verification.removed()));
             return;
         }
         out().println(
                         "all is here (topics: %d, groups: %d%s): start your programs with the new address"
-                                .formatted(migration.topics(), groups.groups(), text(compared)));
+                                .formatted(
+                                        migration.topics(), groups.groups(), text(verification)));
     }
 
-    private static String text(Comparison.@Nullable Result compared) {
-        if (compared == null) {
+    private static String text(PartitionVerifier.@Nullable Result verification) {
+        if (verification == null) {
             return "";
         }
-        var equal = ", records compared and equal: %,d".formatted(compared.equal());
-        return compared.removed() == 0
+        var equal = ", records compared and equal: %,d".formatted(verification.equal());
+        return verification.removed() == 0
                 ? equal
                 : equal
                         + ", already removed on one side, by age or compaction: %,d"
-                                .formatted(compared.removed());
+                                .formatted(verification.removed());
     }
 }

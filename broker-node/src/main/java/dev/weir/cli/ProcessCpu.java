@@ -27,7 +27,7 @@ final class ProcessCpu {
 
     /// CPU seconds of the processes together.
     ///
-    /// @throws CommandFailure when one of them does not run
+    /// @throws CommandFailedException when one of them does not run
     static double seconds(List<Long> pids) {
         return pids.stream().mapToDouble(pid -> seconds(String.valueOf(pid))).sum();
     }
@@ -40,7 +40,7 @@ final class ProcessCpu {
             return (Long.parseLong(fields[UTIME]) + Long.parseLong(fields[STIME]))
                     / TICKS_PER_SECOND;
         } catch (IOException e) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "there is no process " + pid + ": give --pids the ids of nodes that run", e);
         }
     }

@@ -49,13 +49,13 @@ import java.util.function.Supplier;
 final class ProduceCommand extends ClientCommand {
 
     /// The upper bound of `max.message.bytes`. The producer checks the topic's own limit.
-    private static final int RECORD_BYTES_MAX = 32 * 1024 * 1024;
+    private static final int MAX_RECORD_BYTES = 32 * 1024 * 1024;
 
     /// Above the delivery timeout, which ends every record.
-    private static final Duration FLUSH = Duration.ofMinutes(5);
+    private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
 
     /// How long SIGTERM and Ctrl-C wait for the answers to what was sent.
-    private static final Duration STOP = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     @Parameters(index = "0", paramLabel = "TOPIC")
     private String topic = "";
@@ -67,7 +67,7 @@ final class ProduceCommand extends ClientCommand {
             description = "Default: standard input, which is - among others.")
     private List<Path> files = List.of();
 
-    @ArgGroup private @Nullable Keys keys;
+    @ArgGroup private @Nullable KeyOptions keys;
 
     @Option(
             names = "--null-value",
@@ -83,7 +83,7 @@ final class ProduceCommand extends ClientCommand {
             description = "A header of every record. May be given several times.")
     private List<String> headers = List.of();
 
-    @ArgGroup private @Nullable Cut cut;
+    @ArgGroup private @Nullable DelimiterOptions delimiterOptions;
 
     @Option(
             names = "--crlf",
@@ -117,12 +117,12 @@ final class ProduceCommand extends ClientCommand {
             description = "Prints 'PARTITION OFFSET' on standard output for each record.")
     private boolean verbose;
 
-    private volatile @Nullable Deliveries deliveries;
+    private volatile @Nullable ProduceDeliveryTracker deliveries;
     private volatile boolean isStopping;
     private volatile boolean isDone;
 
     /// Where keys are from; one of them.
-    static final class Keys {
+    static final class KeyOptions {
         @Option(
                 names = "--key-separator",
                 paramLabel = "S",
@@ -144,7 +144,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     /// Where a record ends; one of them.
-    static final class Cut {
+    static final class DelimiterOptions {
         @Option(
                 names = "--delimiter",
                 paramLabel = "BYTE",
@@ -154,75 +154,83 @@ final class ProduceCommand extends ClientCommand {
         @Option(
                 names = "--whole-file",
                 description = "A FILE, or all of standard input, is one record.")
-        private boolean isWhole;
+        private boolean isWholeFile;
     }
 
     @Override
     void run(WeirClient client) throws IOException {
         var startNs = System.nanoTime();
-        var form = recordForm();
-        var inputForm = inputForm();
-        var described = client.admin().describeTopic(topic);
-        check(described);
-        var progress = new Progress(err());
+        var parser = recordParser();
+        var inputFormat = inputFormat();
+        var description = client.admin().describeTopic(topic);
+        check(description);
+        var progress = new ProgressLine(err());
         var config = ProducerConfig.DEFAULT.withAcks(acks).withCompression(compression);
         long bytes;
         try (var producer = client.producer(config);
-                var input = new ProduceInput(files, inputForm, err())) {
-            var sending = new Deliveries(producer, verbose ? this::print : _ -> {});
-            deliveries = sending;
+                var input = new ProduceInputReader(files, inputFormat, err())) {
+            var tracker = new ProduceDeliveryTracker(producer, verbose ? this::print : _ -> {});
+            deliveries = tracker;
             Runtime.getRuntime()
-                    .addShutdownHook(new Thread(() -> stop(producer, sending), "stop-producing"));
+                    .addShutdownHook(new Thread(() -> stop(producer, tracker), "stop-producing"));
             try {
                 bytes =
                         keys == null || keys.deleted.isEmpty()
-                                ? copy(input, form, sending, progress)
-                                : delete(keys.deleted, form, sending);
-            } catch (CommandFailure | ClientException e) {
-                throw endedEarly(e, input, producer, sending);
+                                ? sendAll(input, parser, tracker, progress)
+                                : delete(keys.deleted, parser, tracker);
+            } catch (CommandFailedException | ClientException e) {
+                throw earlyFailure(e, input, producer, tracker);
             }
-            awaitAcknowledgements(producer, sending, input);
+            awaitAcknowledgements(producer, tracker, input);
         } finally {
             isDone = !isStopping;
             progress.done();
         }
-        summarise(bytes, (System.nanoTime() - startNs) / 1e9);
+        printSummary(bytes, (System.nanoTime() - startNs) / 1e9);
     }
 
-    private RecordForm recordForm() {
+    private RecordParser recordParser() {
         var separator = keys == null ? null : keys.separator;
         if (separator != null && separator.isEmpty()) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "--key-separator is empty: name what ends a key, or leave the option out");
         }
         var key = keys == null ? null : keys.key;
-        return new RecordForm(
+        return new RecordParser(
                 topic,
                 partition,
                 key == null ? null : key.getBytes(UTF_8),
-                separator == null ? null : Escapes.bytes("--key-separator", separator),
+                separator == null ? null : EscapeSequences.unescape("--key-separator", separator),
                 nullValue == null ? null : nullValue.getBytes(UTF_8),
-                RecordForm.headers(headers));
+                RecordParser.headers(headers));
     }
 
-    private ProduceInput.Form inputForm() {
-        var delimiter = cut == null || cut.delimiter == null ? "\\n" : cut.delimiter;
-        var ends = Escapes.bytes("--delimiter", delimiter);
-        if (ends.length != 1) {
-            throw new CommandFailure("--delimiter '" + delimiter + "': use one byte, as '\\0'");
+    private ProduceInputReader.Format inputFormat() {
+        var delimiter =
+                delimiterOptions == null || delimiterOptions.delimiter == null
+                        ? "\\n"
+                        : delimiterOptions.delimiter;
+        var delimiterBytes = EscapeSequences.unescape("--delimiter", delimiter);
+        if (delimiterBytes.length != 1) {
+            throw new CommandFailedException(
+                    "--delimiter '" + delimiter + "': use one byte, as '\\0'");
         }
-        return new ProduceInput.Form(cut != null && cut.isWhole, ends[0], crlf, RECORD_BYTES_MAX);
+        return new ProduceInputReader.Format(
+                delimiterOptions != null && delimiterOptions.isWholeFile,
+                delimiterBytes[0],
+                crlf,
+                MAX_RECORD_BYTES);
     }
 
-    private void check(TopicDescription described) {
-        var partitions = described.partitions().size();
+    private void check(TopicDescription description) {
+        var partitions = description.partitions().size();
         if (partition != null && (partition < 0 || partition >= partitions)) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "topic %s has no partition %d: use 0 to %d"
                             .formatted(topic, partition, partitions - 1));
         }
         var isCompacted =
-                described.configs().stream()
+                description.configs().stream()
                         .filter(config -> config.name().equals("cleanup.policy"))
                         .map(ConfigValue::value)
                         .anyMatch(policy -> policy.contains("compact"));
@@ -235,103 +243,114 @@ final class ProduceCommand extends ClientCommand {
     }
 
     /// @return bytes read
-    private long copy(ProduceInput input, RecordForm form, Deliveries sending, Progress progress)
+    private long sendAll(
+            ProduceInputReader input,
+            RecordParser parser,
+            ProduceDeliveryTracker tracker,
+            ProgressLine progress)
             throws IOException {
         var bytes = 0L;
-        Supplier<String> place = input::place;
+        Supplier<String> location = input::location;
         for (var next = input.next();
-                next != null && sending.failure() == null && !isStopping;
+                next != null && tracker.failure() == null && !isStopping;
                 next = input.next()) {
-            sending.send(form.of(next, place));
+            tracker.send(parser.parse(next, location));
             bytes += next.length;
             progress.update(
                     () ->
                             "sent %,d records, %,d acknowledged"
-                                    .formatted(sending.sent(), sending.acknowledged()));
+                                    .formatted(tracker.sent(), tracker.acknowledged()));
         }
         return bytes;
     }
 
-    private static long delete(List<String> deleted, RecordForm form, Deliveries sending) {
+    private static long delete(
+            List<String> deleted, RecordParser parser, ProduceDeliveryTracker tracker) {
         for (var key : deleted) {
-            sending.send(form.deletion(key));
+            tracker.send(parser.tombstone(key));
         }
         return 0;
     }
 
     /// The input's end was not reached: who tries again must know what not to send twice.
-    private static RuntimeException endedEarly(
-            RuntimeException e, ProduceInput input, Producer producer, Deliveries sending) {
-        if (!(e instanceof CommandFailure
+    private static RuntimeException earlyFailure(
+            RuntimeException e,
+            ProduceInputReader input,
+            Producer producer,
+            ProduceDeliveryTracker tracker) {
+        if (!(e instanceof CommandFailedException
                 || e instanceof ClientException.RecordTooLarge
-                || e instanceof ClientException.MemoryExhausted)) {
+                || e instanceof ClientException.BufferExhausted)) {
             return e;
         }
-        producer.flush(FLUSH);
+        producer.flush(FLUSH_TIMEOUT);
         // A line that is too long, or has no key, is named already.
-        var place = e instanceof CommandFailure ? "" : input.place() + ": ";
-        var sent = sending.sent();
+        var location = e instanceof CommandFailedException ? "" : input.location() + ": ";
+        var sent = tracker.sent();
         var stored =
                 sent == 0
                         ? ""
                         : "; of the %d record(s) before it %s"
                                 .formatted(
                                         sent,
-                                        sending.acknowledged() == sent
+                                        tracker.acknowledged() == sent
                                                 ? "all are stored"
-                                                : sending.acknowledged()
+                                                : tracker.acknowledged()
                                                         + " are stored for certain");
-        return new CommandFailure(place + Failures.describe(e) + stored, e);
+        return new CommandFailedException(location + CliErrorHandler.describe(e) + stored, e);
     }
 
     private static void awaitAcknowledgements(
-            Producer producer, Deliveries sending, ProduceInput input) {
-        if (!producer.flush(FLUSH)) {
-            throw new CommandFailure(
+            Producer producer, ProduceDeliveryTracker tracker, ProduceInputReader input) {
+        if (!producer.flush(FLUSH_TIMEOUT)) {
+            throw new CommandFailedException(
                     "not everything was acknowledged in "
-                            + FLUSH.toMinutes()
+                            + FLUSH_TIMEOUT.toMinutes()
                             + " minutes: see the node's log");
         }
-        var failed = sending.failure();
+        var failed = tracker.failure();
         if (failed != null) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "%s: %s; %d record(s) are stored for certain, others from there on perhaps"
                             .formatted(
-                                    input.place(failed.number()),
-                                    Failures.describe(failed.cause()),
-                                    sending.acknowledged()),
+                                    input.location(failed.number()),
+                                    CliErrorHandler.describe(failed.cause()),
+                                    tracker.acknowledged()),
                     failed.cause());
         }
     }
 
     /// SIGTERM or Ctrl-C: what was sent is answered still, and who stopped it hears how far it got.
-    private void stop(Producer producer, Deliveries sending) {
+    private void stop(Producer producer, ProduceDeliveryTracker tracker) {
         if (isDone) {
             return;
         }
         isStopping = true;
-        producer.flush(STOP);
+        producer.flush(STOP_TIMEOUT);
         err().printf(
                         "stopped before the end of the input: %d record(s) sent, %d acknowledged%n",
-                        sending.sent(), sending.acknowledged());
+                        tracker.sent(), tracker.acknowledged());
         err().flush();
     }
 
     @Override
-    Optional<WaitNotice.Cause> waitingFor() {
-        var sending = deliveries;
-        if (sending == null || !sending.isStill()) {
+    Optional<WaitReporter.Cause> waitingFor() {
+        var tracker = deliveries;
+        if (tracker == null || !tracker.isStalled()) {
             return Optional.empty();
         }
         return Optional.of(
-                sending.lastFailure()
+                tracker.lastFailure()
                         .map(this::cause)
-                        .orElseGet(() -> new WaitNotice.Cause("NO_ANSWER", unanswered(sending))));
+                        .orElseGet(
+                                () ->
+                                        new WaitReporter.Cause(
+                                                "NO_ANSWER", describePending(tracker))));
     }
 
-    private String unanswered(Deliveries sending) {
+    private String describePending(ProduceDeliveryTracker tracker) {
         return "%d record(s) have no answer yet: 'weir explain partition %s P' says who is waited for"
-                .formatted(sending.sent() - sending.acknowledged(), topic);
+                .formatted(tracker.sent() - tracker.acknowledged(), topic);
     }
 
     @Override
@@ -340,9 +359,9 @@ final class ProduceCommand extends ClientCommand {
     }
 
     private void print(Receipt receipt) {
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("partition", receipt.partition())
                                     .put("offset", receipt.offset())
                                     .put("leaderEpoch", receipt.leaderEpoch())
@@ -354,16 +373,16 @@ final class ProduceCommand extends ClientCommand {
         }
     }
 
-    private void summarise(long bytes, double seconds) {
-        var sending = deliveries;
-        var sent = sending == null ? 0 : sending.sent();
-        var acknowledged = sending == null ? 0 : sending.acknowledged();
-        if (wantsJson()) {
+    private void printSummary(long bytes, double seconds) {
+        var tracker = deliveries;
+        var sent = tracker == null ? 0 : tracker.sent();
+        var acknowledged = tracker == null ? 0 : tracker.acknowledged();
+        if (isJsonOutput()) {
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("records", sent)
                                     .put("bytes", bytes)
-                                    .put(reached(), acknowledged)
+                                    .put(outcomeLabel(), acknowledged)
                                     .put("seconds", seconds));
             return;
         }
@@ -375,11 +394,11 @@ final class ProduceCommand extends ClientCommand {
                         seconds,
                         acks.name().toLowerCase(Locale.ROOT),
                         acknowledged,
-                        reached());
+                        outcomeLabel());
     }
 
     /// What became of the records: nobody acknowledges them with `acks=none`.
-    private String reached() {
+    private String outcomeLabel() {
         return acks == Acks.NONE ? "sent" : "acknowledged";
     }
 }

@@ -51,16 +51,16 @@ final class QuickstartCommand implements Callable<Integer> {
 
     private static final String TOPIC = "quickstart";
     private static final int NODES = 3;
-    private static final int TOPICS_MAX = 12;
-    private static final Duration START = Duration.ofSeconds(60);
-    private static final Duration FLUSH = Duration.ofMinutes(3);
-    private static final Duration NO_MORE = Duration.ofSeconds(30);
+    private static final int MAX_TOPICS = 12;
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
     /// A node that lives for seconds does not earn back what the optimising compiler costs.
-    private static final List<String> SHORT_LIFE = List.of("-XX:TieredStopAtLevel=1");
+    private static final List<String> SHORT_LIVED_JVM_OPTIONS = List.of("-XX:TieredStopAtLevel=1");
 
     private static final int SAMPLE_LINES = 20_000;
-    private static final int LINES_MAX = 5_000_000;
+    private static final int MAX_LINES = 5_000_000;
 
     @Parameters(
             paramLabel = "FILE",
@@ -76,41 +76,42 @@ final class QuickstartCommand implements Callable<Integer> {
     private final AtomicReference<@Nullable ClientException> failure = new AtomicReference<>();
 
     /// The topic that is used, and who is killed.
-    private record Stage(String topic, int leader) {}
+    private record Scenario(String topic, int leader) {}
 
     @Override
     public Integer call() throws IOException {
         var lines = readLines();
         if (lines.size() < 4) {
-            throw new CommandFailure("the text has fewer than four lines: give a longer one");
+            throw new CommandFailedException(
+                    "the text has fewer than four lines: give a longer one");
         }
         var directory = Files.createTempDirectory("weir-quickstart-");
-        var configs = DevDirectory.prepare(directory, NODES, NODES, 0);
-        var cluster = new LocalCluster(configs, SHORT_LIFE);
+        var configs = DevClusterDirectory.prepare(directory, NODES, NODES, 0);
+        var cluster = new LocalCluster(configs, SHORT_LIVED_JVM_OPTIONS);
         var cleanup = new Thread(() -> cleanUp(cluster, directory), "clean-up");
         Runtime.getRuntime().addShutdownHook(cleanup);
         cluster.start(spec.commandLine().getErr());
-        say("started %d nodes: %s", NODES, cluster.bootstrap());
+        printStatus("started %d nodes: %s", NODES, cluster.bootstrap());
         try (var client = WeirClient.connect(cluster.bootstrap())) {
-            var stage = prepare(client, cluster);
-            var blindNs = produce(client, lines, cluster, stage);
-            verify(client, lines, stage);
-            report(lines.size(), stage, blindNs);
+            var scenario = prepare(client, cluster);
+            var failoverNs = produce(client, lines, cluster, scenario);
+            verify(client, lines, scenario);
+            report(lines.size(), scenario, failoverNs);
         }
         return 0;
     }
 
     /// Makes topics until one's leader is not the active controller, which is what a user's
     /// partitions are like most of the time.
-    private Stage prepare(WeirClient client, LocalCluster cluster) {
-        for (var i = 1; i <= TOPICS_MAX; i++) {
+    private Scenario prepare(WeirClient client, LocalCluster cluster) {
+        for (var i = 1; i <= MAX_TOPICS; i++) {
             var name = i == 1 ? TOPIC : TOPIC + "-" + i;
-            cluster.createTopic(client, new NewTopic(name, 1, NODES, Map.of()), START);
-            var deadlineNs = System.nanoTime() + START.toNanos();
+            cluster.createTopic(client, new NewTopic(name, 1, NODES, Map.of()), START_TIMEOUT);
+            var deadlineNs = System.nanoTime() + START_TIMEOUT.toNanos();
             var partition = client.admin().describeTopic(name).partitions().getFirst();
             while (partition.isr().size() < NODES || partition.leader().isEmpty()) {
                 if (System.nanoTime() - deadlineNs > 0) {
-                    throw new CommandFailure(
+                    throw new CommandFailedException(
                             "the replicas of %s do not get in sync: %s".formatted(name, partition));
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
@@ -118,11 +119,11 @@ final class QuickstartCommand implements Callable<Integer> {
             }
             var leader = partition.leader().getAsInt();
             if (client.admin().describeCluster().controllerId().orElse(leader) != leader) {
-                say("made topic %s on all of them; node %d leads it", name, leader);
-                return new Stage(name, leader);
+                printStatus("made topic %s on all of them; node %d leads it", name, leader);
+                return new Scenario(name, leader);
             }
         }
-        throw new CommandFailure("the active controller leads every partition: try again");
+        throw new CommandFailedException("the active controller leads every partition: try again");
     }
 
     private List<byte[]> readLines() throws IOException {
@@ -130,9 +131,9 @@ final class QuickstartCommand implements Callable<Integer> {
         try (var in = open()) {
             var reader = new LineReader(in, ProducerConfig.MAX_BATCH_BYTES / 2);
             for (var line = reader.next(); line != null; line = reader.next()) {
-                if (lines.size() == LINES_MAX) {
-                    throw new CommandFailure(
-                            "the text has more than " + LINES_MAX + " lines: give a shorter one");
+                if (lines.size() == MAX_LINES) {
+                    throw new CommandFailedException(
+                            "the text has more than " + MAX_LINES + " lines: give a shorter one");
                 }
                 lines.add(line);
             }
@@ -142,12 +143,13 @@ final class QuickstartCommand implements Callable<Integer> {
 
     private InputStream open() throws IOException {
         if (file == null) {
-            return new ByteArrayInputStream(SampleLines.text(SAMPLE_LINES));
+            return new ByteArrayInputStream(SampleTextGenerator.text(SAMPLE_LINES));
         }
         try {
             return Files.newInputStream(file);
         } catch (NoSuchFileException e) {
-            throw new CommandFailure("there is no file " + file + ": give another, or none", e);
+            throw new CommandFailedException(
+                    "there is no file " + file + ": give another, or none", e);
         }
     }
 
@@ -155,53 +157,54 @@ final class QuickstartCommand implements Callable<Integer> {
     /// their way and the last quarter not yet sent.
     ///
     /// @return how long no acknowledgement came
-    private long produce(WeirClient client, List<byte[]> lines, LocalCluster cluster, Stage stage) {
+    private long produce(
+            WeirClient client, List<byte[]> lines, LocalCluster cluster, Scenario scenario) {
         long killedNs;
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             var quarter = lines.size() / 4;
-            send(producer, stage, lines.subList(0, quarter));
+            send(producer, scenario, lines.subList(0, quarter));
             awaitAcknowledged(quarter);
             // The next ones are on their way, or not even that, when the leader dies.
-            send(producer, stage, lines.subList(quarter, 3 * quarter));
+            send(producer, scenario, lines.subList(quarter, 3 * quarter));
             killedNs = System.nanoTime();
-            cluster.node(stage.leader()).kill();
-            say(
+            cluster.node(scenario.leader()).kill();
+            printStatus(
                     "killed node %d (kill -9) after %,d records were sent and %,d acknowledged",
-                    stage.leader(), 3 * quarter, timeline.count());
-            send(producer, stage, lines.subList(3 * quarter, lines.size()));
-            if (!producer.flush(FLUSH)) {
-                throw new CommandFailure(
+                    scenario.leader(), 3 * quarter, timeline.count());
+            send(producer, scenario, lines.subList(3 * quarter, lines.size()));
+            if (!producer.flush(FLUSH_TIMEOUT)) {
+                throw new CommandFailedException(
                         "not everything was acknowledged: see server.log beside "
                                 + cluster.config(1));
             }
         }
-        failIfRefused();
-        say(
+        failIfRejected();
+        printStatus(
                 "all %,d records are acknowledged: two nodes have them on stable storage",
                 lines.size());
-        return timeline.blindNs(killedNs).orElse(0);
+        return timeline.failoverNs(killedNs).orElse(0);
     }
 
-    private void awaitAcknowledged(long wanted) {
-        var deadlineNs = System.nanoTime() + FLUSH.toNanos();
-        while (timeline.count() < wanted && System.nanoTime() - deadlineNs < 0) {
-            failIfRefused();
+    private void awaitAcknowledged(long count) {
+        var deadlineNs = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
+        while (timeline.count() < count && System.nanoTime() - deadlineNs < 0) {
+            failIfRejected();
             LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(100));
         }
     }
 
-    private void failIfRefused() {
+    private void failIfRejected() {
         var failed = failure.get();
         if (failed != null) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     "a record was not acknowledged: " + failed.getMessage(), failed);
         }
     }
 
-    private void send(Producer producer, Stage stage, List<byte[]> lines) {
+    private void send(Producer producer, Scenario scenario, List<byte[]> lines) {
         for (var line : lines) {
             producer.send(
-                    ProducerRecord.of(stage.topic(), null, line),
+                    ProducerRecord.of(scenario.topic(), null, line),
                     (receipt, failed) -> {
                         if (failed == null) {
                             timeline.add(System.nanoTime());
@@ -212,12 +215,12 @@ final class QuickstartCommand implements Callable<Integer> {
         }
     }
 
-    private static void verify(WeirClient client, List<byte[]> lines, Stage stage) {
-        var partition = new TopicPartition(stage.topic(), 0);
+    private static void verify(WeirClient client, List<byte[]> lines, Scenario scenario) {
+        var partition = new TopicPartition(scenario.topic(), 0);
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            var end = reader.offsetOf(partition, StartPosition.LATEST);
+            var end = reader.offsetFor(partition, StartPosition.LATEST);
             if (end != lines.size()) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         "produced %d records and found %d: this is a bug, please report it"
                                 .formatted(lines.size(), end));
             }
@@ -226,29 +229,30 @@ final class QuickstartCommand implements Callable<Integer> {
         }
     }
 
-    private void report(int count, Stage stage, long blindNs) {
+    private void report(int count, Scenario scenario, long failoverNs) {
         var out = spec.commandLine().getOut();
         out.printf(
                 "produced %d%nconsumed %d%nverified %d, byte for byte, in order%n",
                 count, count, count);
-        out.printf("killed node %d, the leader (kill -9)%n", stage.leader());
-        out.printf("unavailable for %.0f ms%n", blindNs / 1e6);
+        out.printf("killed node %d, the leader (kill -9)%n", scenario.leader());
+        out.printf("unavailable for %.0f ms%n", failoverNs / 1e6);
         out.flush();
-        say("go on with 'weir dev': it runs such a cluster, and names the page that shows it");
+        printStatus(
+                "go on with 'weir dev': it runs such a cluster, and names the page that shows it");
     }
 
     private static void compare(Reader reader, List<byte[]> lines) {
         var next = 0;
         while (next < lines.size()) {
-            var records = reader.poll(NO_MORE);
+            var records = reader.poll(POLL_TIMEOUT);
             if (records.isEmpty()) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         "no record came after number " + next + ": see the node's log");
             }
             for (var fetched : records) {
                 var value = fetched.record().value();
                 if (fetched.offset() != next || !ByteBuffer.wrap(lines.get(next)).equals(value)) {
-                    throw new CommandFailure(
+                    throw new CommandFailedException(
                             "record %d is not line %d of the text: this is a bug, please report it"
                                     .formatted(fetched.offset(), next + 1));
                 }
@@ -259,10 +263,10 @@ final class QuickstartCommand implements Callable<Integer> {
 
     private static void cleanUp(LocalCluster cluster, Path directory) {
         cluster.killAll();
-        DevDirectory.delete(directory);
+        DevClusterDirectory.delete(directory);
     }
 
-    private void say(String format, Object... arguments) {
+    private void printStatus(String format, Object... arguments) {
         spec.commandLine().getErr().printf(format + "%n", arguments);
         spec.commandLine().getErr().flush();
     }

@@ -2,7 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.RecordFilter;
+import dev.weir.broker.fetch.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.client.ClientException;
 import dev.weir.client.ReaderConfig;
@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
         })
 final class ResendCommand extends ClientCommand {
 
-    private static final int NAMED_OFFSETS_MAX = 20;
+    private static final int MAX_LISTED_OFFSETS = 20;
 
     @Parameters(index = "0", paramLabel = "SOURCE")
     private String source = "";
@@ -72,7 +72,8 @@ final class ResendCommand extends ClientCommand {
     @Option(
             names = "--before-timestamp",
             paramLabel = "T",
-            description = "Stop before the first record at or after T: " + Times.FORMS)
+            description =
+                    "Stop before the first record at or after T: " + TimestampParser.SYNTAX_HELP)
     private @Nullable String beforeTimestamp;
 
     @Option(names = "--dry-run", description = "Counts the matching records, and sends nothing.")
@@ -103,14 +104,14 @@ final class ResendCommand extends ClientCommand {
     }
 
     @Override
-    String cureOfNoTopic(String name) {
-        return TopicCommand.LIST;
+    String missingTopicHint(String name) {
+        return TopicCommand.LIST_HINT;
     }
 
     @Override
     void run(WeirClient client) {
         if (fromOffset < 0 || beforeOffset < fromOffset) {
-            throw new CommandFailure(
+            throw new CommandFailedException(
                     fromOffset < 0
                             ? "--from is %d: use an offset of 0 or more".formatted(fromOffset)
                             : "--before is %d: use an offset of %d or more"
@@ -118,21 +119,21 @@ final class ResendCommand extends ClientCommand {
         }
         List<Task> tasks;
         try (var resender = new RecordResender(client)) {
-            var parsed = RecordFilter.of(filter);
+            var parsed = RecordSearchFilter.of(filter);
             RecordResender.checkTarget(source, target);
             isCheckingTarget = true;
-            var _ = client.admin().partitionsOf(target);
+            var _ = client.admin().partitionsFor(target);
             isCheckingTarget = false;
             tasks = plan(client);
             tasks.forEach(task -> send(resender, parsed, task));
         } catch (ApiException e) {
-            throw new CommandFailure(e.error().message());
+            throw new CommandFailedException(e.error().message());
         }
         report(tasks);
         var problems = tasks.stream().flatMap(task -> problems(task).stream()).toList();
         problems.forEach(err()::println);
         if (!problems.isEmpty()) {
-            throw new CommandFailure("not all records of " + source + " were processed");
+            throw new CommandFailedException("not all records of " + source + " were processed");
         }
         if (dryRun) {
             err().println("dry run: nothing was sent");
@@ -145,12 +146,12 @@ final class ResendCommand extends ClientCommand {
                 beforeTimestamp == null
                         ? StartPosition.LATEST
                         : StartPosition.atTimestamp(
-                                Times.parse(
+                                TimestampParser.parse(
                                         "--before-timestamp",
                                         beforeTimestamp,
                                         System.currentTimeMillis()));
         var tasks =
-                TopicArguments.partitions(client, source, partition).stream()
+                PartitionArgumentResolver.partitions(client, source, partition).stream()
                         .map(Task::new)
                         .toList();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
@@ -159,8 +160,8 @@ final class ResendCommand extends ClientCommand {
                     task.nextOffset =
                             Math.max(
                                     fromOffset,
-                                    reader.offsetOf(task.source, StartPosition.EARLIEST));
-                    task.endOffset = Math.min(beforeOffset, reader.offsetOf(task.source, end));
+                                    reader.offsetFor(task.source, StartPosition.EARLIEST));
+                    task.endOffset = Math.min(beforeOffset, reader.offsetFor(task.source, end));
                 } catch (ClientException e) {
                     task.failure = e.getMessage();
                 }
@@ -169,7 +170,7 @@ final class ResendCommand extends ClientCommand {
         return tasks;
     }
 
-    private void send(RecordResender resender, RecordFilter parsed, Task task) {
+    private void send(RecordResender resender, RecordSearchFilter parsed, Task task) {
         while (task.failure == null && task.nextOffset < task.endOffset) {
             var result =
                     resender.step(
@@ -207,14 +208,14 @@ final class ResendCommand extends ClientCommand {
             problems.add(name + ": to continue, run again with " + resume + task.nextOffset);
             return problems;
         }
-        var named =
+        var listed =
                 task.failedOffsets.stream()
-                        .limit(NAMED_OFFSETS_MAX)
+                        .limit(MAX_LISTED_OFFSETS)
                         .map(String::valueOf)
                         .collect(Collectors.joining(", "));
         problems.add(
                 "%s: %d record(s) failed, beginning with offset %s"
-                        .formatted(name, task.failedOffsets.size(), named));
+                        .formatted(name, task.failedOffsets.size(), listed));
         problems.add(
                 "%s: to retry, run again with %s%d (later records that were sent are sent again)"
                         .formatted(name, resume, task.failedOffsets.getFirst()));
@@ -225,10 +226,10 @@ final class ResendCommand extends ClientCommand {
     }
 
     private void report(List<Task> tasks) {
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             var partitions = tasks.stream().map(ResendCommand::json).toList();
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("source", source)
                                     .put("target", target)
                                     .put("dryRun", dryRun)
@@ -243,8 +244,8 @@ final class ResendCommand extends ClientCommand {
         table.print(out());
     }
 
-    private static Json json(Task task) {
-        return Json.object()
+    private static JsonBuilder json(Task task) {
+        return JsonBuilder.object()
                 .put("partition", task.source.partition())
                 .put("matched", task.matched)
                 .put("sent", task.sent)

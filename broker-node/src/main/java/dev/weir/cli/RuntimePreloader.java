@@ -56,7 +56,7 @@ final class RuntimePreloader {
         load("gRPC transports", ManagedChannelRegistry::getDefaultRegistry);
         load("the name resolver", () -> InetAddress.getByName("localhost"));
         load("proxy settings", () -> ProxySelector.getDefault().select(URI.create("http://weir")));
-        var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY);
+        var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY_URL);
         if (registry != null && "https".equalsIgnoreCase(registry.reveal().getScheme())) {
             load("TLS", RuntimePreloader::loadTls);
         }

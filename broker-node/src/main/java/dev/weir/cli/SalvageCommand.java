@@ -60,15 +60,15 @@ final class SalvageCommand extends ClientCommand {
     }
 
     @Override
-    String cureOfNoTopic(String name) {
-        return TopicCommand.LIST;
+    String missingTopicHint(String name) {
+        return TopicCommand.LIST_HINT;
     }
 
     @Override
     void run(WeirClient client) {
         var partitions =
                 partition != null
-                        ? TopicArguments.partitions(client, topic, partition)
+                        ? PartitionArgumentResolver.partitions(client, topic, partition)
                         : client.admin().describeTopic(topic).partitions().stream()
                                 .filter(each -> each.leader().isEmpty())
                                 .map(each -> new TopicPartition(topic, each.partition()))
@@ -79,14 +79,14 @@ final class SalvageCommand extends ClientCommand {
             try {
                 results.put(
                         each.partition(), client.admin().salvagePartition(each, mode(), TIMEOUT));
-            } catch (ClientException.Refused e) {
+            } catch (ClientException.Rejected e) {
                 failures.add(e.getMessage() + " (" + e.reason() + ")");
             }
         }
-        if (wantsJson()) {
+        if (isJsonOutput()) {
             var each = results.entrySet().stream().map(it -> json(it.getKey(), it.getValue()));
             out().println(
-                            Json.object()
+                            JsonBuilder.object()
                                     .put("topic", topic)
                                     .put("executed", execute)
                                     .put("partitions", each.toList()));
@@ -100,7 +100,7 @@ final class SalvageCommand extends ClientCommand {
             err().println("preview: nothing was changed; add --execute to salvage");
         }
         if (!failures.isEmpty()) {
-            throw new CommandFailure(String.join("; ", failures));
+            throw new CommandFailedException(String.join("; ", failures));
         }
     }
 
@@ -145,15 +145,15 @@ final class SalvageCommand extends ClientCommand {
         }
     }
 
-    private static Json json(int number, SalvageResult result) {
+    private static JsonBuilder json(int number, SalvageResult result) {
         var lost =
                 result.lost().stream()
                         .map(
                                 range ->
-                                        Json.object()
+                                        JsonBuilder.object()
                                                 .put("startOffset", range.startOffset())
                                                 .put("endOffset", range.endOffset()));
-        return Json.object()
+        return JsonBuilder.object()
                 .put("partition", number)
                 .put("node", result.nodeId())
                 .put("logStartOffset", result.logStartOffset())

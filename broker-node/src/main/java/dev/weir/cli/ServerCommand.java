@@ -54,7 +54,7 @@ final class ServerCommand implements Callable<Integer> {
     private static volatile boolean isStopping;
 
     /// Between two looks whether the parent lives.
-    private static final long LOOK_MS = 200;
+    private static final long PARENT_POLL_MS = 200;
 
     @Option(names = "--stop-with", hidden = true, paramLabel = "PID")
     private @Nullable Long stopWith;
@@ -67,7 +67,7 @@ final class ServerCommand implements Callable<Integer> {
     /// of a node's start would go by while it reads its annotations.
     ///
     /// @return empty for all else: picocli knows what it means, or what is wrong with it
-    static Optional<ServerCommand> plain(String... args) {
+    static Optional<ServerCommand> tryParseFast(String... args) {
         var hasParent = args.length == 5 && args[3].equals("--stop-with");
         var isPlain =
                 (args.length == 3 || (hasParent && args[4].matches("\\d{1,9}")))
@@ -106,11 +106,11 @@ final class ServerCommand implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));
         node.problems().addSource(ServerCommand::logOutputProblem);
         try {
-            endWithParent();
+            exitWithParent();
             node.awaitReady();
             preloading.join();
             out.println(
-                    Json.object()
+                    JsonBuilder.object()
                             .put("ready", true)
                             .put("id", config.nodeId())
                             .put("pid", ProcessHandle.current().pid())
@@ -152,17 +152,17 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     /// A node of a development cluster does not outlive it, however that ended.
-    private void endWithParent() {
+    private void exitWithParent() {
         if (stopWith != null) {
-            endWith(stopWith);
+            exitWhenProcessEnds(stopWith);
         }
     }
 
     /// A JVM that has no file descriptor left takes every process for ended: it reads files to see
     /// whether one lives. That a directory is there can be seen without.
-    private static void endWith(long pid) {
+    private static void exitWhenProcessEnds(long pid) {
         var parent = ProcessHandle.of(pid);
-        if (parent.isEmpty() && !isThere(pid)) {
+        if (parent.isEmpty() && !processExists(pid)) {
             LoggerFactory.getLogger(ServerCommand.class)
                     .warn("stopping: process {}, which started this node, has ended", pid);
             exitCode = 1;
@@ -172,11 +172,12 @@ final class ServerCommand implements Callable<Integer> {
                 parent.map(ProcessHandle::onExit)
                         .orElseGet(() -> CompletableFuture.completedFuture(null))
                         .thenRunAsync(
-                                () -> endWith(pid),
-                                CompletableFuture.delayedExecutor(LOOK_MS, TimeUnit.MILLISECONDS));
+                                () -> exitWhenProcessEnds(pid),
+                                CompletableFuture.delayedExecutor(
+                                        PARENT_POLL_MS, TimeUnit.MILLISECONDS));
     }
 
-    private static boolean isThere(long pid) {
+    private static boolean processExists(long pid) {
         return Files.exists(Path.of("/proc", String.valueOf(pid)));
     }
 

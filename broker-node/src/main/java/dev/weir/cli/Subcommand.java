@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 /// A word that a command line may go on with, and the command that it names.
 ///
 /// @param name as in the command's annotation
-/// @param maker makes the command, which picocli then reads by reflection
-record Subcommand(String name, Supplier<Object> maker) {
+/// @param factory makes the command, which picocli then reads by reflection
+record Subcommand(String name, Supplier<Object> factory) {
 
     /// A command that only goes before others.
     interface Group {
@@ -21,21 +21,23 @@ record Subcommand(String name, Supplier<Object> maker) {
 
     /// Adds what these words need: where the first one names a command, that one alone, because a
     /// start would feel the reading of all of them; otherwise all.
-    static void add(CommandLine parent, List<Subcommand> all, List<String> words) {
-        var named =
+    static void add(CommandLine parent, List<Subcommand> all, List<String> args) {
+        var matching =
                 all.stream()
-                        .filter(one -> !words.isEmpty() && one.name.equals(words.getFirst()))
+                        .filter(
+                                subcommand ->
+                                        !args.isEmpty() && subcommand.name.equals(args.getFirst()))
                         .toList();
-        for (var one : named.isEmpty() ? all : named) {
-            var command = one.maker.get();
+        for (var subcommand : matching.isEmpty() ? all : matching) {
+            var command = subcommand.factory.get();
             var line = new CommandLine(command);
             if (command instanceof Group group) {
                 add(
                         line,
                         group.subcommands(),
-                        named.isEmpty() ? List.of() : words.subList(1, words.size()));
+                        matching.isEmpty() ? List.of() : args.subList(1, args.size()));
             }
-            parent.addSubcommand(one.name, line);
+            parent.addSubcommand(subcommand.name, line);
         }
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.broker.config.Escape;
+import dev.weir.broker.config.TextEscaper;
 
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ final class TextTable {
                 cell instanceof OptionalLong number
                         ? number.isPresent() ? String.valueOf(number.getAsLong()) : ""
                         : cell.toString();
-        return text.isEmpty() ? NONE : Escape.controls(text);
+        return text.isEmpty() ? NONE : TextEscaper.controls(text);
     }
 
     void print(PrintWriter out) {

@@ -9,7 +9,7 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
-import dev.weir.metadata.config.Unit;
+import dev.weir.metadata.config.ConfigUnit;
 
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ import java.util.concurrent.Callable;
         description = "Makes, shows, changes and deletes topics.")
 final class TopicCommand implements Callable<Integer>, Subcommand.Group {
 
-    static final String LIST = "'weir topic list' shows those there are";
+    static final String LIST_HINT = "'weir topic list' shows those there are";
     static final String CONFIG_HELP =
             "Sets a key of docs/configuration.md. Durations and sizes may have a unit: 30m, 12h,"
                     + " 7d, 10GiB.";
@@ -99,20 +99,20 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 description =
                         "A topic of this name that is there already is left as it is, whatever the"
                                 + " other options say, and no failure: for scripts that run again.")
-        private boolean isPresentFine;
+        private boolean ifNotExists;
 
         @Override
         void run(WeirClient client) {
-            var wanted =
+            var newTopic =
                     new NewTopic(
                             topic,
                             atLeastOne("--partitions", partitions),
                             atLeastOne("--replication-factor", replicationFactor),
                             configs);
             try {
-                print(this, client.admin().createTopic(wanted, false), "created");
-            } catch (ClientException.Refused e) {
-                if (!isPresentFine || !e.reason().equals("TOPIC_EXISTS")) {
+                print(this, client.admin().createTopic(newTopic, false), "created");
+            } catch (ClientException.Rejected e) {
+                if (!ifNotExists || !e.reason().equals("TOPIC_EXISTS")) {
                     throw e;
                 }
                 print(this, client.admin().describeTopic(topic), "is there already");
@@ -145,7 +145,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         void run(WeirClient client) {
             var description = client.admin().describeTopic(topic);
             var usages = client.admin().describeReplicas(topic);
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
                                 json(description)
                                         .put(
@@ -170,8 +170,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             configs(description, out());
         }
 
-        private static Json usage(ReplicaUsage usage) {
-            return Json.object()
+        private static JsonBuilder usage(ReplicaUsage usage) {
+            return JsonBuilder.object()
                     .put("partition", usage.partition())
                     .put("node", usage.nodeId())
                     .put("bytes", usage.sizeBytes())
@@ -195,18 +195,19 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                         number(partition.highWatermark()));
             }
             for (var partition : topic.partitions()) {
-                OfflineText.of(partition).ifPresent(out::println);
+                OfflinePartitionAdvice.of(partition).ifPresent(out::println);
             }
-            OfflineText.ifRunning(topic.name(), topic.partitions()).ifPresent(out::println);
+            OfflinePartitionAdvice.ifRunning(topic.name(), topic.partitions())
+                    .ifPresent(out::println);
         }
 
         private static void configs(TopicDescription topic, PrintWriter out) {
             for (var config : topic.configs()) {
-                var effect = ConfigKeys.isKept(config.name()) ? ", kept without effect" : "";
+                var effect = ConfigKeys.isIgnored(config.name()) ? ", kept without effect" : "";
                 out.printf(
                         "%s=%s (%s%s)%n",
                         config.name(),
-                        Unit.describe(config.name(), config.value()),
+                        ConfigUnit.describe(config.name(), config.value()),
                         config.source(),
                         effect);
             }
@@ -235,8 +236,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         }
 
         @Override
-        String cureOfNoTopic(String name) {
-            return LIST;
+        String missingTopicHint(String name) {
+            return LIST_HINT;
         }
 
         @Option(
@@ -254,16 +255,16 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 description = "Back to the default of the cluster.")
         private List<String> removed = List.of();
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         void run(WeirClient client) {
             if (partitions == null && configs.isEmpty() && removed.isEmpty()) {
-                throw new CommandFailure(
+                throw new CommandFailedException(
                         "nothing to change: give --partitions, --config or --remove-config");
             }
             var change = new TopicChange(atLeastOne("--partitions", partitions), configs, removed);
-            new PlannedChange<>(
+            new ConfirmedConfigChange<>(
                             this,
                             confirmation,
                             mode -> client.admin().alterTopic(topic, change, mode),
@@ -274,12 +275,13 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
 
         private void report(AlteredTopic altered) {
             altered.warnings().forEach(warning -> err().println("warning: " + warning));
-            if (wantsJson()) {
+            if (isJsonOutput()) {
                 out().println(
                                 json(altered.topic())
                                         .put(
                                                 "deletionPlan",
-                                                PlannedChange.json(altered.deletionPlan())));
+                                                ConfirmedConfigChange.json(
+                                                        altered.deletionPlan())));
             } else {
                 print(this, altered.topic(), "altered");
             }
@@ -301,21 +303,21 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         }
 
         @Override
-        String cureOfNoTopic(String name) {
-            return LIST;
+        String missingTopicHint(String name) {
+            return LIST_HINT;
         }
 
         @Option(
                 names = "--if-exists",
                 description =
                         "A topic that is not there is no failure: for scripts that run again.")
-        private boolean isAbsentFine;
+        private boolean ifExists;
 
         @Override
         void run(WeirClient client) {
             var isDeleted = delete(client);
-            if (wantsJson()) {
-                out().println(Json.object().put("deleted", isDeleted ? topic : null));
+            if (isJsonOutput()) {
+                out().println(JsonBuilder.object().put("deleted", isDeleted ? topic : null));
             } else {
                 out().println("topic " + topic + (isDeleted ? " deleted" : " is not there"));
             }
@@ -325,8 +327,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             try {
                 client.admin().deleteTopic(topic);
                 return true;
-            } catch (ClientException.Refused e) {
-                if (isAbsentFine && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
+            } catch (ClientException.Rejected e) {
+                if (ifExists && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
                     return false;
                 }
                 throw e;
@@ -337,13 +339,13 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     /// @return 0 for an option that was not given
     private static int atLeastOne(String option, @Nullable Integer number) {
         if (number != null && number < 1) {
-            throw new CommandFailure(option + " " + number + ": use 1 or more");
+            throw new CommandFailedException(option + " " + number + ": use 1 or more");
         }
         return number == null ? 0 : number;
     }
 
-    private static void print(ClientCommand command, TopicDescription topic, String what) {
-        if (command.wantsJson()) {
+    private static void print(ClientCommand command, TopicDescription topic, String verb) {
+        if (command.isJsonOutput()) {
             command.out().println(json(topic));
             return;
         }
@@ -352,11 +354,11 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         command.out()
                 .printf(
                         "topic %s %s: id %s, %d partition(s), replication factor %d%n",
-                        topic.name(), what, topic.id(), topic.partitions().size(), replicas);
+                        topic.name(), verb, topic.id(), topic.partitions().size(), replicas);
     }
 
-    private static Json json(TopicDescription topic) {
-        return Json.object()
+    private static JsonBuilder json(TopicDescription topic) {
+        return JsonBuilder.object()
                 .put("topic", topic.name())
                 .put("topicId", topic.id())
                 .put("partitions", topic.partitions().stream().map(TopicCommand::json).toList())
@@ -365,7 +367,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                         topic.configs().stream()
                                 .map(
                                         config ->
-                                                Json.object()
+                                                JsonBuilder.object()
                                                         .put("name", config.name())
                                                         .put("value", config.value())
                                                         .put("source", config.source()))
@@ -373,8 +375,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 .put("metadataOffset", topic.metadataOffset());
     }
 
-    private static Json json(TopicDescription.Partition partition) {
-        return Json.object()
+    private static JsonBuilder json(TopicDescription.Partition partition) {
+        return JsonBuilder.object()
                 .put("partition", partition.partition())
                 .put(
                         "leader",

@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.config.LogLevel;
+import dev.weir.broker.config.LoggingLevel;
 import dev.weir.broker.logging.ExitMessageStream;
 import dev.weir.broker.logging.Logging;
 
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 @Command(
         name = "weir",
         mixinStandardHelpOptions = true,
-        versionProvider = VersionText.class,
+        versionProvider = VersionProvider.class,
         description = "A replicated log that you call over gRPC.",
         footer = {
             "",
@@ -57,9 +57,9 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         // A node sets up logging from its configuration; everything else is silent unless asked.
         var isNode = args.length > 0 && args[0].equals("server");
         if (!isNode) {
-            logAsAsked();
+            configureLogging();
         }
-        var stdout = new StandardOutput(new FileOutputStream(FileDescriptor.out));
+        var stdout = new ErrorRecordingOutputStream(new FileOutputStream(FileDescriptor.out));
         var out = new PrintWriter(stdout, true, UTF_8);
         var stderr = new FileOutputStream(FileDescriptor.err);
         var err = new PrintWriter(isNode ? new ExitMessageStream(stderr) : stderr, true, UTF_8);
@@ -68,11 +68,14 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
             code = run(out, err, args);
         } catch (Error e) {
             // Without an explicit exit, a node's other threads would keep the process alive.
-            code = Failures.onFailure(e, err);
+            code = CliErrorHandler.onFailure(e, err);
         }
         out.flush();
-        var lost = stdout.failure();
-        System.exit(code == 0 && lost != null ? Failures.onLostOutput(lost, err) : code);
+        var outputFailure = stdout.failure();
+        System.exit(
+                code == 0 && outputFailure != null
+                        ? CliErrorHandler.onOutputFailure(outputFailure, err)
+                        : code);
     }
 
     /// Runs one command.
@@ -85,20 +88,20 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         var args = withHelpAsOption(words);
         for (var i = 0; i < args.length; i++) {
             if (args[i].indexOf(UNREADABLE) >= 0) {
-                return Failures.onUnreadable(i + 1, args[i], err);
+                return CliErrorHandler.onUndecodableArgument(i + 1, args[i], err);
             }
         }
-        var node = ServerCommand.plain(args);
+        var node = ServerCommand.tryParseFast(args);
         if (node.isPresent()) {
             try {
                 return node.get().serve(out);
             } catch (Exception e) {
-                return Failures.onFailure(e, err);
+                return CliErrorHandler.onFailure(e, err);
             }
         }
         if (args.length == 1 && args[0].equals("--version")) {
             // A quarter of the time would be picocli's.
-            Stream.of(new VersionText().getVersion()).forEach(out::println);
+            Stream.of(new VersionProvider().getVersion()).forEach(out::println);
             return CommandLine.ExitCode.OK;
         }
         var commandLine = commandLine(args);
@@ -106,8 +109,9 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         commandLine.setErr(err);
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         commandLine.setUsageHelpWidth(100);
-        commandLine.setParameterExceptionHandler(Failures::onBadCommandLine);
-        commandLine.setExecutionExceptionHandler((e, of, _) -> Failures.onFailure(e, of.getErr()));
+        commandLine.setParameterExceptionHandler(CliErrorHandler::onBadCommandLine);
+        commandLine.setExecutionExceptionHandler(
+                (e, failedCommand, _) -> CliErrorHandler.onFailure(e, failedCommand.getErr()));
         return commandLine.execute(args);
     }
 
@@ -156,16 +160,16 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         return CommandLine.ExitCode.USAGE;
     }
 
-    private static void logAsAsked() {
-        var wanted = System.getenv("WEIR_LOG_LEVEL");
-        if (wanted == null || wanted.isBlank()) {
+    private static void configureLogging() {
+        var level = System.getenv("WEIR_LOG_LEVEL");
+        if (level == null || level.isBlank()) {
             Logging.silence();
             return;
         }
         try {
-            Logging.start(LogLevel.valueOf(wanted.toUpperCase(Locale.ROOT)));
+            Logging.start(LoggingLevel.valueOf(level.toUpperCase(Locale.ROOT)));
         } catch (IllegalArgumentException e) {
-            Logging.start(LogLevel.DEBUG);
+            Logging.start(LoggingLevel.DEBUG);
         }
     }
 }

@@ -32,30 +32,31 @@ class BrokerNodeStartTest {
     @TempDir private Path directory;
 
     @Test
-    void refusesADirectoryThatAnotherNodeHasOpen() {
+    void rejectsDirectoryInUseByAnotherNode() {
         try (var first = TestNode.start(directory, Map.of())) {
             var settings = TestNode.settings(directory, first.config().clusterId());
 
-            assertRefused(settings).hasMessageContaining("another process");
+            assertStartFails(settings).hasMessageContaining("another process");
         }
     }
 
     @Test
-    void refusesADirectoryThatWasNotFormatted() {
-        assertRefused(TestNode.settings(directory, UUID.randomUUID()))
+    void rejectsUnformattedDirectory() {
+        assertStartFails(TestNode.settings(directory, UUID.randomUUID()))
                 .hasMessageContaining("weir format");
     }
 
     @Test
-    void refusesADirectoryOfAnotherCluster() {
+    void rejectsDirectoryOfAnotherCluster() {
         TestNode.format(BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID())));
         var other = UUID.randomUUID();
 
-        assertRefused(TestNode.settings(directory, other)).hasMessageContaining(other.toString());
+        assertStartFails(TestNode.settings(directory, other))
+                .hasMessageContaining(other.toString());
     }
 
     @Test
-    void refusesAQuorumDirectoryThatWasWiped() throws IOException {
+    void rejectsWipedQuorumDirectory() throws IOException {
         var settings = TestNode.settings(directory, UUID.randomUUID());
         TestNode.format(BrokerConfig.of(settings));
         try (var files = Files.walk(BrokerConfig.of(settings).metadataDir())) {
@@ -64,31 +65,31 @@ class BrokerNodeStartTest {
             }
         }
 
-        assertRefused(settings).hasMessageContaining("format");
+        assertStartFails(settings).hasMessageContaining("format");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"listen", "internal.listen", "quorum.listen", "metrics"})
-    void namesAnAddressOfAnotherHostAsTheCause(String listener) {
+    void reportsListenAddressOfAnotherHost(String listener) {
         var settings = TestNode.settings(directory, UUID.randomUUID());
         TestNode.format(BrokerConfig.of(settings));
         settings.put("insecure.listeners", "true");
         settings.put(listener + ".address", "203.0.113.7:9400");
 
-        assertRefused(settings)
+        assertStartFails(settings)
                 .hasMessageContainingAll(
                         "(" + listener + ".address)", "203.0.113.7 is not an address of this host")
                 .hasMessageNotContaining("stop what uses the port");
     }
 
     @Test
-    void refusesAPortThatIsTaken() throws IOException {
+    void failsIfPortIsInUse() throws IOException {
         var settings = TestNode.settings(directory, UUID.randomUUID());
         var config = BrokerConfig.of(settings);
         TestNode.format(config);
         int port = config.listenAddress().port();
         try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            assertRefused(settings)
+            assertStartFails(settings)
                     .hasMessageContaining("cannot listen on 127.0.0.1:" + port)
                     .hasMessageContaining("listen.address");
         }
@@ -97,35 +98,35 @@ class BrokerNodeStartTest {
     }
 
     @Test
-    void startsWithEveryNumberAtTheLeastThatItsKeyTakes() {
-        var least = new TreeMap<String, String>();
+    void startsWithEveryNumericKeyAtItsMinimum() {
+        var minimums = new TreeMap<String, String>();
         for (var key : BrokerConfigKey.all()) {
-            leastOf(key.type().range()).ifPresent(min -> least.put(key.name(), min));
+            minimumOf(key.type().range()).ifPresent(min -> minimums.put(key.name(), min));
         }
         for (var key : ConfigKeys.all()) {
             if (key.levels().contains(ConfigKey.Level.FILE)
                     && key.type() instanceof ConfigKey.Type.WholeNumber(var min, _)) {
-                least.put(key.name(), String.valueOf(min));
+                minimums.put(key.name(), String.valueOf(min));
             }
         }
-        assertThat(least)
+        assertThat(minimums)
                 .containsEntry("metadata.history.ms", "1")
                 .containsEntry("shutdown.drain.ms", "0")
                 .containsEntry("message.timestamp.after.max.ms", "0");
-        least.remove("node.id");
+        minimums.remove("node.id");
 
-        try (var node = TestNode.start(directory, least)) {
+        try (var node = TestNode.start(directory, minimums)) {
             assertThat(node.halts()).isEmpty();
         }
     }
 
     /// The least of `MIN..MAX`; empty for a range of something else than numbers.
-    private static Optional<String> leastOf(String words) {
-        var numbers = Pattern.compile("(-?\\d+)\\.\\..+").matcher(words);
+    private static Optional<String> minimumOf(String range) {
+        var numbers = Pattern.compile("(-?\\d+)\\.\\..+").matcher(range);
         return numbers.matches() ? Optional.of(numbers.group(1)) : Optional.empty();
     }
 
-    private static AbstractThrowableAssert<?, ?> assertRefused(Map<String, String> settings) {
+    private static AbstractThrowableAssert<?, ?> assertStartFails(Map<String, String> settings) {
         var config = BrokerConfig.of(settings);
         return assertThatThrownBy(() -> BrokerNode.start(config, (_, _) -> {}))
                 .isInstanceOf(BrokerStartException.class)

@@ -26,7 +26,7 @@ import java.util.Map;
 class BrokerNodeTest {
 
     @Test
-    void keepsWhatItAcknowledgedThroughARestart(@TempDir Path directory) {
+    void acknowledgedRecordsSurviveRestart(@TempDir Path directory) {
         try (var node = TestNode.start(directory, Map.of())) {
             var topic = TopicRef.newBuilder().setName("events").build();
             AdminServiceGrpc.newBlockingStub(node.channel())

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.lifecycle.DuplicateMarker;
+import dev.weir.broker.lifecycle.DuplicateNodeMarker;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 
@@ -58,7 +58,7 @@ class DuplicateNodeTest {
         start(original).close();
         var clone = broker(2, "clone", Map.of());
         copy(original.dataDir(), clone.dataDir());
-        var marker = clone.dataDir().resolve(DuplicateMarker.FILE);
+        var marker = clone.dataDir().resolve(DuplicateNodeMarker.FILE);
 
         try (var _ = start(original)) {
             assertThatThrownBy(() -> start(clone))

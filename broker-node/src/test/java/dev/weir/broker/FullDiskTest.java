@@ -33,11 +33,10 @@ import java.util.concurrent.locks.LockSupport;
 class FullDiskTest {
 
     private static final TopicRef TOPIC = TopicRef.newBuilder().setName("fills").build();
-    private static final int TRIES_MAX = 200;
+    private static final int MAX_ATTEMPTS = 200;
 
     @Test
-    void refusesWritesServesReadsAndTakesWritesAgainWhenThereIsRoom(@TempDir Path directory)
-            throws Exception {
+    void fullDiskRejectsWritesServesReadsAndRecovers(@TempDir Path directory) throws Exception {
         var disk = new SimulatedDisk();
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
             var channel = node.channel();
@@ -51,26 +50,26 @@ class FullDiskTest {
             disk.limitTo(0);
 
             int stored = 1;
-            StatusRuntimeException refused = null;
-            while (refused == null && stored < TRIES_MAX) {
+            StatusRuntimeException rejection = null;
+            while (rejection == null && stored < MAX_ATTEMPTS) {
                 try {
                     append(channel);
                     stored++;
                 } catch (StatusRuntimeException e) {
-                    refused = e;
+                    rejection = e;
                 }
             }
 
-            assertThat(reason(refused)).isEqualTo("LOG_DIR_FULL");
+            assertThat(reason(rejection)).isEqualTo("LOG_DIR_FULL");
             assertThat(highWatermark(channel)).isEqualTo(stored);
             disk.limitTo(Long.MAX_VALUE);
-            assertThat(appendOnceThereIsRoom(channel)).isEqualTo(stored);
+            assertThat(appendOnceSpaceIsFree(channel)).isEqualTo(stored);
         }
     }
 
     /// The partition finds out at its next flush, which also proves that nothing of what it refused
     /// is in the log.
-    private static long appendOnceThereIsRoom(ManagedChannel channel) throws Exception {
+    private static long appendOnceSpaceIsFree(ManagedChannel channel) throws Exception {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (true) {
             try {
@@ -105,8 +104,11 @@ class FullDiskTest {
                 .getHighWatermark();
     }
 
-    private static String reason(StatusRuntimeException refused) throws Exception {
-        assertThat(refused).isNotNull();
-        return StatusProto.fromThrowable(refused).getDetails(0).unpack(ErrorInfo.class).getReason();
+    private static String reason(StatusRuntimeException rejection) throws Exception {
+        assertThat(rejection).isNotNull();
+        return StatusProto.fromThrowable(rejection)
+                .getDetails(0)
+                .unpack(ErrorInfo.class)
+                .getReason();
     }
 }

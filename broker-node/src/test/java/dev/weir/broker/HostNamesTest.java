@@ -28,12 +28,12 @@ import java.util.concurrent.TimeUnit;
 /// Hosts that are no part of any URL, or need brackets in one, in every place that takes a host.
 class HostNamesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir private Path directory;
 
     @Test
-    void hostsWithAnUnderscoreAreFoundByClientsAndNodes() throws Exception {
+    void clientsAndNodesConnectToHostsWithUnderscore() throws Exception {
         try (var first = TestNode.start(directory.resolve("1"), named("weir_1", Map.of()))) {
             var bootstrap = first.config().internalAdvertisedAddress().toString();
             var voter = first.config().quorumListenAddress() + ":" + UUID.randomUUID();
@@ -56,8 +56,8 @@ class HostNamesTest {
     }
 
     @Test
-    void votersWithAnUnderscoreInTheirHostFindEachOther() {
-        try (var cluster = ThreeNodes.format(directory, Map.of(), "weir_3")) {
+    void votersWithUnderscoreInHostFormQuorum() {
+        try (var cluster = ThreeNodeCluster.format(directory, Map.of(), "weir_3")) {
             cluster.startAll();
 
             assertThat(cluster.halts()).isEmpty();
@@ -65,7 +65,7 @@ class HostNamesTest {
     }
 
     @Test
-    void aNodeWithIpv6AddressesOnlyIsServedLikeAnyOther() throws Exception {
+    void nodeWithOnlyIpv6AddressesServesClients() throws Exception {
         assumeThat(hasIpv6()).isTrue();
         var settings = new HashMap<String, String>();
         for (var key : new String[] {"listen", "internal.listen", "quorum.listen", "metrics"}) {
@@ -77,8 +77,8 @@ class HostNamesTest {
         }
     }
 
-    private static Map<String, String> named(String host, Map<String, String> more) {
-        var settings = new HashMap<>(more);
+    private static Map<String, String> named(String host, Map<String, String> overrides) {
+        var settings = new HashMap<>(overrides);
         for (var prefix : new String[] {"", "internal."}) {
             int port = TestNode.freePort();
             settings.put(prefix + "listen.address", "127.0.0.1:" + port);
@@ -97,10 +97,10 @@ class HostNamesTest {
                     .hasSize(1);
             var receipt =
                     producer.send(ProducerRecord.ofUtf8("t", "v"))
-                            .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                            .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             assertThat(receipt.durableReplicas()).hasSize(nodes);
             reader.assign(partition, StartPosition.EARLIEST);
-            assertThat(reader.poll(PATIENCE)).hasSize(1);
+            assertThat(reader.poll(TIMEOUT)).hasSize(1);
         }
     }
 

@@ -54,7 +54,7 @@ class LargeRecordTest {
     private static final List<ThrottlingProxy> LINKS = new ArrayList<>();
 
     @TempDir private static Path directory;
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
 
     private final String topic = "t" + UUID.randomUUID();
     private WeirClient client;
@@ -62,7 +62,7 @@ class LargeRecordTest {
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.format(directory, _ -> settingsBehindProxy(), "127.0.0.1");
+        cluster = ThreeNodeCluster.format(directory, _ -> settingsBehindProxy(), "127.0.0.1");
         cluster.startAll();
     }
 
@@ -92,7 +92,7 @@ class LargeRecordTest {
         client = WeirClient.connect(address(1) + "," + address(2) + "," + address(3));
         var configs = Map.of("max.message.bytes", String.valueOf(32 << 20));
         client.admin().createTopic(new NewTopic(topic, 1, 3, configs), false);
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         leader = client.admin().describeTopic(topic).partitions().getFirst().replicas().getFirst();
     }
 
@@ -115,7 +115,8 @@ class LargeRecordTest {
 
     @Test
     void rejectsRecordAboveProducerMemoryAtOnce() {
-        try (var producer = client.producer(ProducerConfig.DEFAULT.withMemoryBytes(2 << 20))) {
+        try (var producer =
+                client.producer(ProducerConfig.DEFAULT.withBufferMemoryBytes(2 << 20))) {
             var record = ProducerRecord.of(topic, null, new byte[3_000_000]);
 
             assertThatThrownBy(() -> producer.send(record))
@@ -150,7 +151,7 @@ class LargeRecordTest {
         for (int node : List.of(leader, follower())) {
             // A channel with gRPC's default limit of 4 MiB.
             try (var plain =
-                    WeirClient.over(
+                    WeirClient.withChannelFactory(
                             via(node),
                             to -> ManagedChannelBuilder.forTarget(to).usePlaintext().build())) {
                 assertReads(plain, value);

@@ -24,12 +24,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /// when there is nothing to read.
 class LostConnectionTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir private Path directory;
 
     @Test
-    void aConsumerThatReachesNobodySaysSoOnceAndWhenItIsConnected() {
+    void consumerLogsLostConnectionOnceAndReconnection() {
         int port = TestNode.freePort();
         var address = "127.0.0.1:" + port;
         var lines = new CopyOnWriteArrayList<String>();
@@ -64,7 +64,7 @@ class LostConnectionTest {
 
     private static void pollUntil(
             dev.weir.client.Consumer consumer, List<String> lines, int count) {
-        long deadlineNs = System.nanoTime() + PATIENCE.toNanos();
+        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
         while (lines.size() < count) {
             assertThat(System.nanoTime() - deadlineNs).as("lines: %s", lines).isNegative();
             consumer.poll(Duration.ofMillis(20));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
-import dev.weir.client.FetchedRecord;
+import dev.weir.client.ConsumerRecord;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -13,8 +13,8 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.client.net.LargeHttp2Frames;
 import dev.weir.client.net.NodeAddress;
-import dev.weir.client.net.WideFrames;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -117,7 +117,9 @@ class SlowClientLinkTest {
     @Test
     void groupMemberKeepsItsStreamDuringSlowDownload() {
         var calls = new ConcurrentLinkedQueue<String>();
-        try (var member = WeirClient.over(config(link.address()), to -> recording(to, calls));
+        try (var member =
+                        WeirClient.withChannelFactory(
+                                config(link.address()), to -> recording(to, calls));
                 var consumer = member.consumer(ConsumerConfig.of(topic, topic))) {
             write(1);
             assertThat(next(consumer::poll).offset()).isZero();
@@ -127,7 +129,7 @@ class SlowClientLinkTest {
             write(RECORD_BYTES);
 
             assertThat(next(consumer::poll).offset()).isEqualTo(1);
-            consumer.commit();
+            consumer.commitSync();
             assertThat(calls).containsOnlyOnce("Join");
         }
     }
@@ -172,7 +174,7 @@ class SlowClientLinkTest {
         return ProducerRecord.of(topic, null, new byte[bytes]);
     }
 
-    private static FetchedRecord next(Function<Duration, List<FetchedRecord>> poll) {
+    private static ConsumerRecord next(Function<Duration, List<ConsumerRecord>> poll) {
         long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadlineNs < 0) {
             var records = poll.apply(Duration.ofMillis(100));
@@ -194,7 +196,7 @@ class SlowClientLinkTest {
     /// Opens a channel that adds the name of each called method to `calls`.
     private static ManagedChannel recording(String address, Collection<String> calls) {
         return NodeAddress.parse(address)
-                .channel(WideFrames.of(InsecureChannelCredentials.create()))
+                .channelBuilder(LargeHttp2Frames.wrap(InsecureChannelCredentials.create()))
                 .intercept(
                         new ClientInterceptor() {
                             @Override

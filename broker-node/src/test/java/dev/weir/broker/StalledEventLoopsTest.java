@@ -30,7 +30,7 @@ class StalledEventLoopsTest {
     void controllerStepsDownAndFailsItsHealthCheck(@TempDir Path directory) {
         var ports = List.of(TestNode.freePort(), TestNode.freePort(), TestNode.freePort());
         try (var cluster =
-                ThreeNodes.format(
+                ThreeNodeCluster.format(
                         directory,
                         id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)),
                         "127.0.0.1")) {
@@ -45,7 +45,7 @@ class StalledEventLoopsTest {
             try {
                 cluster.node(stalled)
                         .eventLoops()
-                        .eachWorker()
+                        .workerLoops()
                         .forEach(loop -> loop.execute(release::join));
 
                 await("a failed health check", () -> healthStatus(port) == 503);
@@ -65,7 +65,7 @@ class StalledEventLoopsTest {
     }
 
     /// Returns the id of the controller as one node sees it, or 0.
-    private static int controller(ThreeNodes cluster, int nodeId) {
+    private static int controller(ThreeNodeCluster cluster, int nodeId) {
         return MetadataServiceGrpc.newBlockingStub(cluster.channel(nodeId))
                 .describeCluster(DescribeClusterRequest.getDefaultInstance())
                 .getControllerId();
@@ -88,10 +88,10 @@ class StalledEventLoopsTest {
         }
     }
 
-    private static void await(String what, BooleanSupplier condition) {
+    private static void await(String description, BooleanSupplier condition) {
         long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
         while (!condition.getAsBoolean()) {
-            assertThat(endNs - System.nanoTime()).as("time left for %s", what).isPositive();
+            assertThat(endNs - System.nanoTime()).as("time left for %s", description).isPositive();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
         }
     }

@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
@@ -63,10 +63,11 @@ public final class TestNode implements AutoCloseable {
         settings.putAll(overrides);
         var config = BrokerConfig.of(settings);
         MetadataQuorum.format(config.metadataDir(), config.clusterId(), config.nodeId());
-        DirectoriesOnDisk.format(disk, config.dataDir(), config.clusterId(), config.nodeId());
+        TestDataDirectories.format(disk, config.dataDir(), config.clusterId(), config.nodeId());
         return new TestNode(
                 settings,
-                (at, ports, incarnation) -> DirectoriesOnDisk.open(at, disk, ports, incarnation));
+                (directoryConfig, ports, incarnation) ->
+                        TestDataDirectories.open(directoryConfig, disk, ports, incarnation));
     }
 
     /// Configuration of a node on free ports.
@@ -90,7 +91,7 @@ public final class TestNode implements AutoCloseable {
         DataDirectory.format(
                 config.dataDir(),
                 config.metadataDir(),
-                new DirectoryIdentity(config.clusterId(), config.nodeId(), UUID.randomUUID()));
+                new LogDirectoryIdentity(config.clusterId(), config.nodeId(), UUID.randomUUID()));
         MetadataQuorum.format(config.metadataDir(), config.clusterId(), config.nodeId());
     }
 

@@ -99,7 +99,7 @@ public final class ThrottlingProxy implements AutoCloseable {
             open.add(server);
             forward(client, server);
             forward(server, client);
-        } catch (IOException refused) {
+        } catch (IOException connectFailure) {
             client.close();
         }
     }

@@ -62,7 +62,7 @@ class DiscardHistoryCommandTest {
     private String format(String settings) throws IOException {
         Files.writeString(config(), "node.id=1\ndata.dir=data\n" + settings);
         var command = "format --config " + config() + " --cluster-id " + UUID.randomUUID();
-        var lines = CommandResult.of(command).succeeded().lines().toList();
+        var lines = CliRunResult.of(command).succeeded().lines().toList();
         return lines.getLast().replace("voter ", "");
     }
 
@@ -71,8 +71,8 @@ class DiscardHistoryCommandTest {
                 config(), "quorum.voters=" + String.join(",", voters), StandardOpenOption.APPEND);
     }
 
-    private CommandResult discard() {
-        return CommandResult.of("discard-history --execute --config " + config());
+    private CliRunResult discard() {
+        return CliRunResult.of("discard-history --execute --config " + config());
     }
 
     private Path config() {

@@ -52,7 +52,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aScriptThatRunsAgainFindsItsTopicThere() {
+    void createIfNotExistsIsIdempotent() {
         assertThat(run("topic", "create", "again", "--if-not-exists")).isZero();
         assertThat(run("topic", "create", "again", "--if-not-exists")).isZero();
         assertThat(out.toString()).contains("topic again created", "topic again is there already");
@@ -62,7 +62,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aScriptThatRunsAgainFindsItsTopicGone() {
+    void deleteIfExistsIsIdempotent() {
         run("topic", "create", "done");
 
         assertThat(run("topic", "delete", "done", "--if-exists")).isZero();
@@ -74,7 +74,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void namesThatDifferInADotOrInCaseAreDifferentTopics() throws IOException {
+    void namesDifferingInDotOrCaseAreDistinctTopics() throws IOException {
         for (var name : List.of("a.b", "a_b", "A.b")) {
             assertThat(run("topic", "create", name, "--partitions", "1")).isZero();
         }
@@ -89,14 +89,14 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aNameThatBeginsWithADashIsGivenAfterTwo() {
+    void acceptsNameWithLeadingDashAfterDoubleDash() {
         assertThat(runAsIs("topic", "create", "--bootstrap", bootstrap(), "--", "-x")).isZero();
         assertThat(runAsIs("topic", "delete", "--bootstrap", bootstrap(), "--", "-x")).isZero();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {".", "..", "a/b", "a b", "주문", "a\u001b[31m"})
-    void aNameThatNoTopicMayHaveIsRefusedWithWhatIsAllowed(String name) {
+    void rejectsInvalidTopicNameAndShowsAllowedCharacters(String name) {
         assertThat(run("topic", "create", name)).isEqualTo(1);
 
         assertThat(err.toString())
@@ -105,13 +105,13 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aNameOf249CharactersIsTakenAndOneMoreIsNot() {
+    void limitsTopicNameTo249Characters() {
         assertThat(run("topic", "create", "n".repeat(249))).isZero();
         assertThat(run("topic", "create", "n".repeat(250))).isEqualTo(1);
     }
 
     @Test
-    void weirsOwnTopicsAreNotMadeWrittenOrDeletedByHand() throws IOException {
+    void rejectsCreatingWritingAndDeletingInternalTopics() throws IOException {
         // Before the first group there is none yet.
         assertThat(produce("__consumer_offsets", "x\n")).isEqualTo(1);
         assertThat(err.toString()).contains("Weir makes its own topics");
@@ -119,7 +119,7 @@ class EverydayCommandsTest {
 
         run("topic", "create", "read", "--partitions", "1");
         try (var client = WeirClient.connect(bootstrap())) {
-            client.admin().setOffsets("g", Map.of(new TopicPartition("read", 0), 0L));
+            client.admin().alterGroupOffsets("g", Map.of(new TopicPartition("read", 0), 0L));
         }
         err.getBuffer().setLength(0);
 
@@ -133,7 +133,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void partitionsAreNeverTakenAway() {
+    void rejectsReducingPartitionCount() {
         run("topic", "create", "three", "--partitions", "3");
 
         assertThat(run("topic", "alter", "three", "--partitions", "2")).isEqualTo(1);
@@ -142,7 +142,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aTopicThatCannotBeMadeAsAskedIsNotMadeAtAll() {
+    void failedCreateLeavesNoTopic() {
         assertThat(run("topic", "create", "half", "--partitions", "10000")).isEqualTo(1);
         assertThat(run("topic", "create", "half", "--replication-factor", "3")).isEqualTo(1);
         assertThat(run("topic", "create", "half", "--config", "retention.mss=1")).isEqualTo(1);
@@ -154,7 +154,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void aGroupThatIsNotThereIsNamedAndSoIsTheCommandThatListsThem() {
+    void unknownGroupErrorSuggestsListCommand() {
         for (var command : List.of("describe", "delete")) {
             err.getBuffer().setLength(0);
 
@@ -181,7 +181,7 @@ class EverydayCommandsTest {
     }
 
     @Test
-    void addressesMayHaveBlanksBetweenThemAndACommaAtTheEnd() {
+    void bootstrapListAllowsSpacesAndTrailingComma() {
         var free = "127.0.0.1:1";
         assertThat(runAsIs("topic", "list", "--bootstrap", free + ", " + bootstrap() + ","))
                 .isZero();
@@ -189,7 +189,7 @@ class EverydayCommandsTest {
 
     /// As of all nodes of a cluster in DNS, one of which is down.
     @Test
-    void aNameWhoseFirstAddressIsDeadLeadsToTheNextOne() throws IOException {
+    void triesNextAddressOfHostIfFirstIsDown() throws IOException {
         var all = "weir-all:" + node.node().port();
         run("topic", "create", "named", "--partitions", "1");
         var file = Files.writeString(directory.resolve("named"), "x\n");
@@ -200,21 +200,22 @@ class EverydayCommandsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"http://127.0.0.1:9400", "localhost", "127.0.0.1:99999", ":9400", ""})
-    void anAddressInAnotherFormIsRefusedWithTheForm(String address) {
+    void rejectsMalformedAddressAndShowsFormat(String address) {
         assertThat(runAsIs("topic", "list", "--bootstrap", address)).isEqualTo(1);
 
         assertThat(err.toString()).startsWith("error: --bootstrap: ").contains("use HOST:PORT");
     }
 
     @Test
-    void anEmptyVariableForTheAddressIsNone() {
-        assertThat(ClientCommand.usualBootstrap("")).isEqualTo(ClientCommand.usualBootstrap(null));
-        assertThat(ClientCommand.usualBootstrap("a:1,b:2")).isEqualTo("a:1,b:2");
+    void emptyBootstrapVariableIsIgnored() {
+        assertThat(ClientCommand.defaultBootstrap(""))
+                .isEqualTo(ClientCommand.defaultBootstrap(null));
+        assertThat(ClientCommand.defaultBootstrap("a:1,b:2")).isEqualTo("a:1,b:2");
     }
 
     /// Browsers, port scanners, clients of other systems; TLS where there is none.
     @Test
-    void aNodeLivesOnAfterBytesThatAreNotForIt() throws IOException {
+    void nodeSurvivesBytesOfOtherProtocols() throws IOException {
         var noise = new byte[1 << 20];
         new Random(7).nextBytes(noise);
         var kafkaHello = new byte[] {0, 0, 0, 10, 0, 18, 0, 3, 0, 0, 0, 1, 0, 0};
@@ -255,13 +256,13 @@ class EverydayCommandsTest {
         return "127.0.0.1:" + node.node().port();
     }
 
-    private int run(String... words) {
-        var all = new ArrayList<>(List.of(words));
+    private int run(String... arguments) {
+        var all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--bootstrap", bootstrap()));
         return runAsIs(all.toArray(String[]::new));
     }
 
-    private int runAsIs(String... words) {
-        return Weir.run(new PrintWriter(out, true), new PrintWriter(err, true), words);
+    private int runAsIs(String... arguments) {
+        return Weir.run(new PrintWriter(out, true), new PrintWriter(err, true), arguments);
     }
 }

@@ -36,7 +36,7 @@ class ExplainCommandTest {
     }
 
     @Test
-    void explainsPartitionsRecordsAndGroupsForPeopleAndForScripts(@TempDir Path directory) {
+    void explainsPartitionsRecordsAndGroupsAsTextAndJson(@TempDir Path directory) {
         try (var node = TestNode.start(directory, Map.of())) {
             assertThat(run(node, "topic", "create", "t", "--partitions", "1")).isZero();
 
@@ -71,9 +71,9 @@ class ExplainCommandTest {
     }
 
     @Test
-    void whatToDoFollowsEachFindingAndTheReplicasAreATable() {
+    void printsAdviceAfterEachFindingAndReplicaTable() {
         var lines =
-                ExplainText.partition(
+                ExplainFormatter.partition(
                         new TopicPartition("t", 0),
                         ExplainPartitionResponse.newBuilder()
                                 .setPartition(

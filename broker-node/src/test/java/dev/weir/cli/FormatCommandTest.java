@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.config.Voter;
+import dev.weir.broker.config.VoterConfig;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,7 @@ class FormatCommandTest {
     private final StringWriter err = new StringWriter();
 
     @BeforeEach
-    void writesAConfigurationWithoutVoters() throws IOException {
+    void writeConfigWithoutVoters() throws IOException {
         config = directory.resolve("weir.properties");
         Files.writeString(
                 config,
@@ -35,19 +35,19 @@ class FormatCommandTest {
     }
 
     @Test
-    void printsTheClusterAndTheVotersEntry() {
+    void printsClusterIdAndVoterEntry() {
         assertThat(format("--cluster-id", CLUSTER.toString())).isZero();
 
         var lines = out.toString().lines().toList();
         assertThat(lines.getFirst()).isEqualTo("cluster " + CLUSTER);
-        var voter = Voter.parse(lines.get(1).substring("voter ".length()));
+        var voter = VoterConfig.parse(lines.get(1).substring("voter ".length()));
         assertThat(voter.nodeId()).isEqualTo(2);
         assertThat(voter.address()).hasToString("n2.example.org:9401");
         assertThat(voter.directoryId()).isNotNull();
     }
 
     @Test
-    void aBrokerOutsideOfTheQuorumHasNoVotersEntry() throws IOException {
+    void printsNoVoterEntryForObserver() throws IOException {
         Files.writeString(
                 config, "node.id=4\ndata.dir=data\ncluster.bootstrap=n1.example.org:9402\n");
 
@@ -57,7 +57,7 @@ class FormatCommandTest {
     }
 
     @Test
-    void givesEveryNewClusterAnotherId() throws IOException {
+    void generatesUniqueClusterIds() throws IOException {
         assertThat(format("--new-cluster", "--output", "json")).isZero();
         var first = out.toString();
         out.getBuffer().setLength(0);
@@ -69,7 +69,7 @@ class FormatCommandTest {
     }
 
     @Test
-    void wantsToKnowWhichCluster() {
+    void requiresClusterIdOrNewCluster() {
         assertThat(format()).isEqualTo(1);
 
         assertThat(err.toString()).contains("--new-cluster", "--cluster-id");
@@ -77,7 +77,7 @@ class FormatCommandTest {
     }
 
     @Test
-    void refusesAClusterThatTheConfigurationContradicts() throws IOException {
+    void rejectsClusterIdThatContradictsConfig() throws IOException {
         Files.writeString(config, Files.readString(config) + "cluster.id=" + CLUSTER + "\n");
 
         assertThat(format("--new-cluster")).isEqualTo(1);
@@ -88,7 +88,7 @@ class FormatCommandTest {
     }
 
     @Test
-    void formatsAMetadataDirectoryThatWasLostBesideItsData() throws IOException {
+    void reformatsLostMetadataDirectoryBesideExistingData() throws IOException {
         format("--cluster-id", CLUSTER.toString());
         var before = out.toString();
         out.getBuffer().setLength(0);

@@ -65,18 +65,18 @@ class GroupCommandTest {
     }
 
     @BeforeEach
-    void forgetOutput() {
+    void clearOutput() {
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
     }
 
     @Test
-    void theLagIsTheNumberOfRecordsThatTheGroupHasNotRead() {
+    void describeReportsLagAsUnreadRecords() {
         createTopic("counted", 3);
         append("counted", 0, 0, 40);
         append("counted", 1, 0, 25);
         append("counted", 2, 0, 10);
-        admin.setOffsets("behind", Map.of(at("counted", 0), 7L, at("counted", 1), 25L));
+        admin.alterGroupOffsets("behind", Map.of(at("counted", 0), 7L, at("counted", 1), 25L));
 
         var group = json("group", "describe", "behind");
 
@@ -97,11 +97,11 @@ class GroupCommandTest {
     }
 
     @Test
-    void aDryRunSaysWhatAResetToATimeWouldDoAndDoesNothing() {
+    void dryRunPreviewsResetToTimestampWithoutApplying() {
         createTopic("stamped", 2);
         append("stamped", 0, 1_000, 10);
         append("stamped", 1, 5_000, 10);
-        admin.setOffsets("dry", Map.of(at("stamped", 0), 9L));
+        admin.alterGroupOffsets("dry", Map.of(at("stamped", 0), 9L));
         var reset =
                 new String[] {
                     "group",
@@ -123,13 +123,13 @@ class GroupCommandTest {
         assertThat(err.toString()).containsOnlyOnce("nothing was changed");
         assertThat(committed("dry")).isEqualTo(Map.of(at("stamped", 0), 9L));
 
-        forgetOutput();
+        clearOutput();
         assertThat(run(reset)).as(err.toString()).isZero();
         assertThat(committed("dry")).isEqualTo(Map.of(at("stamped", 0), 5L, at("stamped", 1), 1L));
     }
 
     @Test
-    void aResetGoesToNamedPartitionsAndStaysWithinTheLog() {
+    void resetAppliesToNamedPartitionsAndClampsToLog() {
         createTopic("short", 3);
         for (int partition = 0; partition < 3; partition++) {
             append("short", partition, 0, 10);
@@ -149,12 +149,12 @@ class GroupCommandTest {
     }
 
     @Test
-    void aGroupThatReadsIsNeitherMovedNorForgottenAndTheCureIsNamed() {
+    void rejectsResetAndDeleteOfActiveGroupWithRemedy() {
         createTopic("owned", 1);
         append("owned", 0, 0, 5);
         try (var consumer = client.consumer(ConsumerConfig.of("busy", "owned"))) {
             assertThat(consumer.poll(Duration.ofSeconds(20))).hasSize(5);
-            consumer.commit();
+            consumer.commitSync();
 
             var reset =
                     new String[] {
@@ -171,7 +171,7 @@ class GroupCommandTest {
             assertThat(err.toString()).contains("members own 1 of these partitions");
             assertThat(committed("busy")).containsEntry(at("owned", 0), 5L);
 
-            forgetOutput();
+            clearOutput();
             assertThat(run("group", "describe", "busy")).isZero();
             assertThat(out.toString()).contains("group busy: stable, 1 member(s)", "reading");
         }
@@ -180,9 +180,9 @@ class GroupCommandTest {
     }
 
     @Test
-    void aForgottenGroupIsNoLongerListed() {
+    void deletedGroupIsNotListed() {
         createTopic("listed", 1);
-        admin.setOffsets("leaving", Map.of(at("listed", 0), 0L));
+        admin.alterGroupOffsets("leaving", Map.of(at("listed", 0), 0L));
         assertThat(run("group", "list")).isZero();
         assertThat(out.toString().lines())
                 .anyMatch(line -> line.matches("leaving +consumer +empty +0"));
@@ -195,21 +195,21 @@ class GroupCommandTest {
     }
 
     @Test
-    void offsetsCanBeForgottenOneByOne() {
+    void removesIndividualOffsets() {
         createTopic("some", 2);
-        admin.setOffsets("partly", Map.of(at("some", 0), 1L, at("some", 1), 2L));
+        admin.alterGroupOffsets("partly", Map.of(at("some", 0), 1L, at("some", 1), 2L));
 
-        admin.removeOffsets("partly", List.of(at("some", 0)));
+        admin.deleteGroupOffsets("partly", List.of(at("some", 0)));
 
         assertThat(committed("partly")).isEqualTo(Map.of(at("some", 1), 2L));
-        assertThatThrownBy(() -> admin.removeOffsets("partly", List.of(at("some", 2))))
+        assertThatThrownBy(() -> admin.deleteGroupOffsets("partly", List.of(at("some", 2))))
                 .isInstanceOfSatisfying(
-                        ClientException.Refused.class,
+                        ClientException.Rejected.class,
                         e -> assertThat(e.reason()).isEqualTo("UNKNOWN_TOPIC_OR_PARTITION"));
     }
 
     @Test
-    void aResetThatMakesNoSenseIsOneClearLine() {
+    void invalidResetPrintsOneErrorLine() {
         assertThat(run("group", "reset-offsets", "g", "--topic", "t")).isEqualTo(2);
         assertThat(run("group", "reset-offsets", "g", "--topic", "t", "--to-timestamp", "noon"))
                 .isEqualTo(1);
@@ -229,7 +229,7 @@ class GroupCommandTest {
     }
 
     private JsonObject json(String... arguments) {
-        forgetOutput();
+        clearOutput();
         assertThat(run(with(arguments, "--output", "json"))).as(err.toString()).isZero();
         return JsonParser.parseString(out.toString()).getAsJsonObject();
     }
@@ -278,7 +278,7 @@ class GroupCommandTest {
 
     private static int recordsFrom(TopicPartition partition, long offset) {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            long end = reader.offsetOf(partition, StartPosition.LATEST);
+            long end = reader.offsetFor(partition, StartPosition.LATEST);
             reader.assign(partition, StartPosition.at(offset));
             int count = 0;
             while (reader.position(partition).orElseThrow() < end) {

@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
@@ -60,7 +60,7 @@ class HealthCommandTest {
                 result -> Arrays.stream(parts).allMatch(result.out::contains));
     }
 
-    private static void awaitMetrics(ThreeNodes cluster, List<Integer> ids, String... lines) {
+    private static void awaitMetrics(ThreeNodeCluster cluster, List<Integer> ids, String... lines) {
         await(
                 () ->
                         ids.stream()
@@ -73,7 +73,7 @@ class HealthCommandTest {
     @Test
     @Tag("long")
     void allViewsFollowProblemsStoppedNodesAndALostMajority(@TempDir Path directory) {
-        try (var cluster = ThreeNodes.start(directory, Map.of())) {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
             cluster.createTopic("orders", 3);
             int port = cluster.node(1).port();
             assertThat(awaitHealth(port, "\"status\":\"healthy\"").exitCode).isZero();
@@ -124,8 +124,8 @@ class HealthCommandTest {
     @Test
     @Tag("long")
     void nodeThatOthersCannotReachReportsItsOwnAddress(@TempDir Path directory) {
-        try (var cluster = ThreeNodes.start(directory, Map.of())) {
-            cluster.startOutside(
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+            cluster.startObserver(
                     4, directory, Map.of("internal.advertised.address", "127.0.0.1:1"));
 
             awaitHealth(
@@ -152,6 +152,6 @@ class HealthCommandTest {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .parseArgs("--wait", "--timeout", "600");
 
-        assertThat(command.reachMs()).isEqualTo(600_000);
+        assertThat(command.reachableTimeoutMs()).isEqualTo(600_000);
     }
 }

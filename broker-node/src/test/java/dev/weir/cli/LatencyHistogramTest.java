@@ -12,7 +12,7 @@ import java.util.Random;
 class LatencyHistogramTest {
 
     @Test
-    void percentilesAreThoseOfTheSortedDurationsWithinOnePercent() {
+    void percentilesAreAccurateToOnePercent() {
         var random = new Random(7);
         var histogram = new LatencyHistogram();
         var durations = new long[100_000];
@@ -31,7 +31,7 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void takesEveryDurationThatALongCanHold() {
+    void recordsFullRangeOfLong() {
         var histogram = new LatencyHistogram();
 
         histogram.record(-1);
@@ -44,7 +44,7 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void isZeroWhenNothingWasRecorded() {
+    void emptyHistogramReturnsZero() {
         assertThat(new LatencyHistogram().toJson())
                 .hasToString("{\"p50\":0,\"p99\":0,\"p999\":0,\"max\":0}");
     }

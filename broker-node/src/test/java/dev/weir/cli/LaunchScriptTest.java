@@ -27,7 +27,7 @@ class LaunchScriptTest {
 
     /// A program whose Java prints what it is given, an argument a line.
     @BeforeEach
-    void program() throws IOException {
+    void createLauncher() throws IOException {
         home = directory.resolve("with a blank");
         var java = home.resolve("runtime/bin/java");
         Files.createDirectories(java.getParent());
@@ -37,7 +37,7 @@ class LaunchScriptTest {
     }
 
     @Test
-    void aNodeHasItsOwnOptionsItsOwnCacheAndAllOfItsHeapAtOnce() throws Exception {
+    void serverUsesServerOptionsCacheAndFixedHeap() throws Exception {
         assertThat(launch("server", "--config", "f"))
                 .contains(
                         "@" + home + "/every.jvm",
@@ -49,7 +49,7 @@ class LaunchScriptTest {
     }
 
     @Test
-    void anotherCommandStartsFastAndHasItsArgumentsAsTheyWere() throws Exception {
+    void cliCommandUsesCliOptionsAndPreservesArguments() throws Exception {
         assertThat(launch("produce", "a b", "", "*"))
                 .contains(
                         "@" + home + "/every.jvm",
@@ -71,18 +71,18 @@ class LaunchScriptTest {
     /// -Xmx.
     @ParameterizedTest
     @ValueSource(strings = {"-Xmx64m", "-ea -Xms64m", "-XX:MaxRAMPercentage=50"})
-    void sizesOfTheHeapAmongTheJvmsOptionsAreTheOnlyOnes(String options) throws Exception {
+    void heapSizeInJvmOptionsOverridesWeirHeap(String options) throws Exception {
         environment.put("WEIR_JVM_OPTS", options);
 
         assertThat(launch("server"))
                 .contains(options.split(" "))
                 .doesNotContain("-Xms300m", "-Xmx300m");
         assertThat(launch("produce")).contains(options.split(" ")).doesNotContain("-Xmx300m");
-        assertThat(OwnProgram.heapOptions(environment, "256m")).isEmpty();
+        assertThat(SelfLauncher.heapOptions(environment, "256m")).isEmpty();
     }
 
     @Test
-    void aHeapInWordsThatTheJvmDoesNotKnowIsRefusedWithThoseToWrite() throws Exception {
+    void rejectsInvalidHeapSizeAndShowsFormat() throws Exception {
         environment.put("WEIR_HEAP", "1.5GiB");
 
         assertThat(launch("server"))
@@ -91,17 +91,17 @@ class LaunchScriptTest {
     }
 
     @Test
-    void anEmptyVariableForTheHeapIsNone() throws Exception {
+    void emptyHeapVariableUsesDefault() throws Exception {
         environment.put("WEIR_HEAP", "");
 
         assertThat(launch("server")).contains("-Xms512m", "-Xmx512m");
-        assertThat(OwnProgram.heapOptions(environment, "256m"))
+        assertThat(SelfLauncher.heapOptions(environment, "256m"))
                 .containsExactly("-Xms256m", "-Xmx256m");
     }
 
     /// The caches were made with this name for the jar.
     @Test
-    void theJarHasTheSameNameWhereverTheProgramLies() throws Exception {
+    void jarPathIsIndependentOfInstallLocation() throws Exception {
         Files.writeString(home.resolve("app.jar"), "the jar");
         java("cat /proc/self/fd/9/app.jar");
 
@@ -111,7 +111,7 @@ class LaunchScriptTest {
     /// Without it the JVM would read all names in other scripts as the same question marks.
     @ParameterizedTest
     @ValueSource(strings = {"", "C", "POSIX", "de_DE", "xx_XX.UTF-8"})
-    void argumentsAreUtf8WhateverTheLocaleIs(String locale) throws Exception {
+    void argumentsAreUtf8InAnyLocale(String locale) throws Exception {
         java("echo $LC_ALL; locale charmap");
 
         assertThat(launchWith(locale, "", "topic"))
@@ -122,7 +122,7 @@ class LaunchScriptTest {
     }
 
     @Test
-    void whatIsClosedIsNotAFileThatTheJvmOpens() throws Exception {
+    void closedStandardStreamsAreRedirectedToDevNull() throws Exception {
         java("file=$(readlink /proc/$$/fd/0); echo $file >&2");
         assertThat(launchWith("", "<&-", "produce")).containsExactly("/dev/null");
 
@@ -134,7 +134,7 @@ class LaunchScriptTest {
     /// names, knows quotes.
     @ParameterizedTest
     @ValueSource(strings = {"every.jvm", "server.jvm", "cli.jvm"})
-    void aLineOfOptionsIsOneOption(String file) throws IOException {
+    void optionFilesHaveOneOptionPerLine(String file) throws IOException {
         var lines = Files.readAllLines(Path.of("src/main/resources/dev/weir/cli", file));
 
         assertThat(lines)

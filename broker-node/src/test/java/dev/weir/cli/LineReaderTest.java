@@ -17,31 +17,31 @@ import java.util.List;
 class LineReaderTest {
 
     @Test
-    void everyByteButTheNewlineIsPartOfItsLine() throws IOException {
+    void keepsEveryByteExceptNewline() throws IOException {
         assertThat(lines("a\r\n\n\u0000\u00ff \t\nb\n"))
                 .containsExactly("a\r", "", "\u0000\u00ff \t", "b");
     }
 
     @Test
-    void bytesAfterTheLastNewlineAreALineAndTheReaderKnowsIt() throws IOException {
+    void returnsAndFlagsUnterminatedLastLine() throws IOException {
         var reader = reader("a\nb", 10);
 
         assertThat(reader.next()).isNotNull();
-        assertThat(reader.isLastLineOpen()).isFalse();
+        assertThat(reader.isLastLineUnterminated()).isFalse();
         assertThat(reader.next()).isEqualTo(new byte[] {'b'});
         assertThat(reader.next()).isNull();
-        assertThat(reader.isLastLineOpen()).isTrue();
+        assertThat(reader.isLastLineUnterminated()).isTrue();
         assertThat(reader.lines()).isEqualTo(2);
     }
 
     @Test
-    void anEmptyInputHasNoLine() throws IOException {
+    void emptyInputHasNoLines() throws IOException {
         assertThat(lines("")).isEmpty();
         assertThat(lines("\n")).containsExactly("");
     }
 
     @Test
-    void aLineMayCrossManyReads() throws IOException {
+    void lineMaySpanManyReads() throws IOException {
         var text = "x".repeat(1000) + "\n" + "y".repeat(999) + "\n";
         var trickle =
                 new ByteArrayInputStream(text.getBytes(ISO_8859_1)) {
@@ -56,12 +56,12 @@ class LineReaderTest {
     }
 
     @Test
-    void aLineAboveTheLimitIsRefusedWithItsNumber() throws IOException {
+    void rejectsOverlongLineWithLineNumber() throws IOException {
         var reader = reader("ok\n" + "x".repeat(11) + "\n", 10);
         reader.next();
 
         assertThatThrownBy(reader::next)
-                .isInstanceOf(CommandFailure.class)
+                .isInstanceOf(CommandFailedException.class)
                 .hasMessageStartingWith("line 2 is longer than 10 bytes");
     }
 

@@ -10,7 +10,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.PartitionLog;
-import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
@@ -42,7 +42,7 @@ class LogCommandTest {
         var data = directory.resolve("data");
         var disk = new RealDisk();
         disk.createDirectories(data);
-        new DirectoryIdentity(new UUID(5, 5), 1, new UUID(7, 7)).writeTo(disk, data);
+        new LogDirectoryIdentity(new UUID(5, 5), 1, new UUID(7, 7)).writeTo(disk, data);
         try (var open = LogDirectory.open(disk, data, LogDirectoryConfig.DEFAULT, Runnable::run)) {
             var log = PartitionLog.open(open, PARTITION, new LogConfig(1 << 20, 1 << 20, 4096), 0);
             append(log);
@@ -65,7 +65,7 @@ class LogCommandTest {
     }
 
     @Test
-    void dumpsWhatBelongsToTheLogAndItsRecordsIfAsked() {
+    void dumpPrintsBatchesAndOptionallyRecords() {
         assertThat(run("log", "dump", directory.toString(), "--output", "json")).isZero();
         assertThat(out.toString().lines())
                 .singleElement()
@@ -79,14 +79,14 @@ class LogCommandTest {
     }
 
     @Test
-    void verifiesALogWithACutTail() {
+    void verifyAcceptsTruncatedLog() {
         assertThat(run("log", "verify", segment.toString())).isZero();
 
         assertThat(out.toString()).contains("1 segment(s), 1 batch(es), 2 record(s), 0 problem(s)");
     }
 
     @Test
-    void reportsAFlippedBitAndWhereItIs() throws IOException {
+    void verifyReportsFlippedBitWithPosition() throws IOException {
         var bytes = Files.readAllBytes(segment);
         bytes[65] ^= 1;
         Files.write(segment, bytes);
@@ -97,7 +97,7 @@ class LogCommandTest {
     }
 
     @Test
-    void saysInOneLineWhatItCannotRead() throws IOException {
+    void unreadablePathPrintsOneErrorLine() throws IOException {
         var other = Files.writeString(directory.resolve("notes.txt"), "x");
         var empty = Files.createDirectory(directory.resolve("empty"));
 

@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -49,12 +49,12 @@ class MissingSegmentsTest {
     private static final int RECORDS = 35;
 
     @TempDir private Path directory;
-    private ThreeNodes cluster;
+    private ThreeNodeCluster cluster;
     private WeirClient client;
 
     @BeforeEach
     void start() {
-        cluster = ThreeNodes.start(directory, Map.of("log.scrub.bytes.per.second", "0"));
+        cluster = ThreeNodeCluster.start(directory, Map.of("log.scrub.bytes.per.second", "0"));
         client = WeirClient.connect(bootstrap());
     }
 
@@ -122,7 +122,7 @@ class MissingSegmentsTest {
     }
 
     @Test
-    void segmentsDeletedOrTruncatedUnderRunningNodesComeBack() throws IOException {
+    void segmentsDeletedOrTruncatedUnderRunningNodesAreRestored() throws IOException {
         var single = fill("single", 1);
         var everywhere = fill("everywhere", 3);
         var truncated = fill("truncated", 3);
@@ -160,7 +160,7 @@ class MissingSegmentsTest {
                                         topic, 1, replicas, Map.of("segment.bytes", "1048576")),
                                 false)
                         .id();
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         send(topic, RECORDS);
         var name =
                 Path.of(
@@ -191,7 +191,7 @@ class MissingSegmentsTest {
         var partition = new TopicPartition(topic, 0);
         var offsets = new ArrayList<Long>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            long end = reader.offsetOf(partition, StartPosition.LATEST);
+            long end = reader.offsetFor(partition, StartPosition.LATEST);
             reader.assign(partition, StartPosition.at(0));
             await(
                     () -> {

@@ -21,7 +21,7 @@ class ProtoCommandTest {
 
     /// Those of `google/rpc` come from the library whose classes the node uses.
     @Test
-    void itWritesTheContractAsItIsInTheSources() throws IOException {
+    void writesPublicProtosIdenticalToSources() throws IOException {
         var out = new StringWriter();
         var code = Weir.run(new PrintWriter(out), new PrintWriter(out), "proto", target());
 
@@ -42,7 +42,7 @@ class ProtoCommandTest {
     }
 
     @Test
-    void whatTheyImportIsThere() throws IOException {
+    void allProtoImportsExist() throws IOException {
         for (var file : protos(SOURCES)) {
             assertThat(Files.readAllLines(SOURCES.resolve(file)))
                     .filteredOn(line -> line.startsWith("import "))

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.TestNode;
-import dev.weir.client.FetchedRecord;
+import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
@@ -59,7 +59,7 @@ class RecordCommandsTest {
 
     /// Who corrects the line and sends the file again would store the others twice.
     @Test
-    void whoseInputEndsAtABadLineHearsHowManyLinesAreStored() throws IOException {
+    void invalidLineReportsHowManyRecordsWereStored() throws IOException {
         createTopic("bad-line", 1);
 
         assertThat(produce("bad-line", "k:1\nk:2\nnone\nk:4\n", "--key-separator", ":"))
@@ -72,7 +72,7 @@ class RecordCommandsTest {
     }
 
     @Test
-    void aRecordThatIsTooLargeIsNamedByItsLine() throws IOException {
+    void oversizedRecordIsReportedWithLineNumber() throws IOException {
         createTopic("large", 1);
 
         assertThat(produce("large", "a\n" + "x".repeat(1_048_588) + "\n")).isEqualTo(1);
@@ -94,7 +94,7 @@ class RecordCommandsTest {
     }
 
     @Test
-    void aKeyIsDeletedWithOneCommand() throws IOException {
+    void deleteKeyProducesTombstone() throws IOException {
         createTopic("table", 1);
 
         assertThat(run("produce", "table", "--delete-key", "k")).isZero();
@@ -106,14 +106,14 @@ class RecordCommandsTest {
     }
 
     @Test
-    void optionsSayHowLinesAndFilesBecomeRecords() throws IOException {
+    void optionsControlHowInputBecomesRecords() throws IOException {
         createTopic("forms", 1);
         var options = "--key-separator \\t --null-value NULL --crlf --header a=b=c".split(" ");
 
         assertThat(produce("forms", "k\tNULL\r\n", options)).isZero();
         assertThat(produce("forms", "{\n}\n", "--whole-file")).isZero();
 
-        var records = read(source("forms", 1, 0), 2).stream().map(FetchedRecord::record).toList();
+        var records = read(source("forms", 1, 0), 2).stream().map(ConsumerRecord::record).toList();
         assertThat(records.get(0).keyBytes()).isEqualTo("k".getBytes(UTF_8));
         assertThat(records.get(0).value()).isNull();
         assertThat(records.get(0).headers()).extracting("key").containsExactly("a");
@@ -121,7 +121,7 @@ class RecordCommandsTest {
     }
 
     @Test
-    void whatWouldBeDeletedIsShownFirstIfAsked() throws IOException {
+    void deleteRecordsDryRunPreviewsWithoutDeleting() throws IOException {
         createTopic("old", 1);
         produce("old", "1\n2\n3\n");
 
@@ -135,7 +135,7 @@ class RecordCommandsTest {
     }
 
     @Test
-    void theLastRecordsOfEachPartitionAreReadAlsoWhereThereAreFewer() throws IOException {
+    void negativeOffsetReadsLastRecordsOfEachPartition() throws IOException {
         createTopic("last", 2);
         produce("last", "1\n2\n3\n", "--partition", "0");
         produce("last", "4\n", "--partition", "1");
@@ -146,18 +146,18 @@ class RecordCommandsTest {
     }
 
     @Test
-    void aPartitionThatHasNotGotToTheOffsetIsWaitedFor() throws IOException {
+    void waitsForPartitionToReachStartOffset() throws IOException {
         createTopic("uneven", 2);
         produce("uneven", "1\n2\n3\n", "--partition", "0");
         produce("uneven", "4\n", "--partition", "1");
         try (var source = source("uneven", 2, 2)) {
-            assertThat(read(source, 1)).extracting(FetchedRecord::offset).containsExactly(2L);
+            assertThat(read(source, 1)).extracting(ConsumerRecord::offset).containsExactly(2L);
             assertThat(source.waitingFor().orElseThrow().text())
                     .isEqualTo("uneven-1 ends at offset 1, so 2 is still to come");
 
             produce("uneven", "5\n6\n", "--partition", "1");
 
-            assertThat(read(source, 1)).extracting(FetchedRecord::offset).containsExactly(2L);
+            assertThat(read(source, 1)).extracting(ConsumerRecord::offset).containsExactly(2L);
         }
     }
 
@@ -167,28 +167,29 @@ class RecordCommandsTest {
 
     private int produce(String topic, String text, String... options) throws IOException {
         var file = Files.writeString(Files.createTempFile(directory, "input", ""), text);
-        var words = new ArrayList<>(List.of("produce", topic, file.toString()));
-        words.addAll(List.of(options));
-        return run(words.toArray(String[]::new));
+        var arguments = new ArrayList<>(List.of("produce", topic, file.toString()));
+        arguments.addAll(List.of(options));
+        return run(arguments.toArray(String[]::new));
     }
 
-    private int run(String... words) {
-        var all = new ArrayList<>(List.of(words));
+    private int run(String... arguments) {
+        var all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--bootstrap", bootstrap));
         return Weir.run(
                 new PrintWriter(out, true), new PrintWriter(err, true), all.toArray(String[]::new));
     }
 
-    private static OffsetSource source(String topic, int partitions, long offset) {
+    private static StartOffsetRecordSource source(String topic, int partitions, long offset) {
         var reader = client.reader(ReaderConfig.DEFAULT);
-        var all = client.admin().partitionsOf(topic);
+        var all = client.admin().partitionsFor(topic);
         assertThat(all).hasSize(partitions);
-        return new OffsetSource(
-                new PartitionSource(reader), OffsetSource.firsts(reader, all, offset));
+        return new StartOffsetRecordSource(
+                new PartitionRecordSource(reader),
+                StartOffsetRecordSource.startOffsets(reader, all, offset));
     }
 
-    private static List<FetchedRecord> read(OffsetSource source, int count) {
-        var records = new ArrayList<FetchedRecord>();
+    private static List<ConsumerRecord> read(StartOffsetRecordSource source, int count) {
+        var records = new ArrayList<ConsumerRecord>();
         while (records.size() < count) {
             records.addAll(source.poll(Duration.ofSeconds(1)));
         }
@@ -197,13 +198,13 @@ class RecordCommandsTest {
 
     private static long endOf(String topic, int partition) {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            return reader.offsetOf(new TopicPartition(topic, partition), StartPosition.LATEST);
+            return reader.offsetFor(new TopicPartition(topic, partition), StartPosition.LATEST);
         }
     }
 
     private static long startOf(String topic) {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            return reader.offsetOf(new TopicPartition(topic, 0), StartPosition.EARLIEST);
+            return reader.offsetFor(new TopicPartition(topic, 0), StartPosition.EARLIEST);
         }
     }
 

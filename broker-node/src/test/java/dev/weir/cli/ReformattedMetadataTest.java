@@ -61,7 +61,7 @@ class ReformattedMetadataTest {
                                                 .renameTo(directory.resolve("lost").toFile()))
                                 .isTrue();
                         var format =
-                                CommandResult.of(
+                                CliRunResult.of(
                                         "format --config "
                                                 + file
                                                 + " --cluster-id "
@@ -71,7 +71,7 @@ class ReformattedMetadataTest {
                     });
 
             var health =
-                    CommandResult.await(
+                    CliRunResult.await(
                             () -> run(node, "cluster health"), out -> out.contains("ORPHANED"));
             assertThat(health).contains("1 partition(s) in " + config.dataDir());
             var listing = run(node, "broker delete-orphans 1 --dry-run").succeeded().strip();
@@ -89,17 +89,16 @@ class ReformattedMetadataTest {
             assertThat(orphan).isDirectory();
             run(node, "broker delete-orphans 1 --yes").succeeded();
             assertThat(orphan).doesNotExist();
-            CommandResult.await(
-                    () -> run(node, "cluster health"), out -> out.startsWith("healthy"));
+            CliRunResult.await(() -> run(node, "cluster health"), out -> out.startsWith("healthy"));
         }
     }
 
     private static List<String> storedRecords(TestNode node) {
-        var dump = CommandResult.of("log dump --records " + node.config().dataDir()).succeeded();
+        var dump = CliRunResult.of("log dump --records " + node.config().dataDir()).succeeded();
         return dump.lines().filter(line -> line.contains("\"offset\"")).toList();
     }
 
-    private static CommandResult run(TestNode node, String line) {
-        return CommandResult.of(line + " --bootstrap 127.0.0.1:" + node.node().port());
+    private static CliRunResult run(TestNode node, String line) {
+        return CliRunResult.of(line + " --bootstrap 127.0.0.1:" + node.node().port());
     }
 }

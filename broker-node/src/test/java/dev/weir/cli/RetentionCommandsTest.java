@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.DeletionEstimate;
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
-import dev.weir.client.ConfigScope;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicChange;
@@ -33,13 +33,13 @@ class RetentionCommandsTest {
     private static final long DAY_MS = TimeUnit.DAYS.toMillis(1);
 
     @TempDir private static Path directory;
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static WeirClient client;
 
     @BeforeAll
     static void start() {
         cluster =
-                ThreeNodes.format(
+                ThreeNodeCluster.format(
                         directory,
                         id ->
                                 Map.of(
@@ -71,7 +71,7 @@ class RetentionCommandsTest {
         assertThat(storedRecords("inherits")).isEqualTo(30);
         for (int id = 1; id <= 3; id++) {
             assertThat(
-                            CommandResult.of(
+                            CliRunResult.of(
                                             "topic describe inherits --via-bootstrap --bootstrap "
                                                     + address(id))
                                     .succeeded())
@@ -82,7 +82,7 @@ class RetentionCommandsTest {
     @Test
     void healthNamesBothValuesOfAFileThatDiffers() {
         var health =
-                CommandResult.await(
+                CliRunResult.await(
                         () -> run("explain cluster"),
                         out -> out.contains("Node 2: topic defaults"));
 
@@ -126,11 +126,11 @@ class RetentionCommandsTest {
                         () ->
                                 client.admin()
                                         .alterConfigs(
-                                                new ConfigScope.Topic("hours"),
+                                                new ConfigResource.Topic("hours"),
                                                 Map.of("retention.ms", "168"),
                                                 List.of()))
                 .isInstanceOfSatisfying(
-                        ClientException.Refused.class,
+                        ClientException.Rejected.class,
                         e -> assertThat(e.reason()).isEqualTo("DELETION_NOT_CONFIRMED"));
         assertThat(run("topic describe hours").succeeded())
                 .contains("retention.ms=2592000000 = 30d (topic)");
@@ -204,7 +204,7 @@ class RetentionCommandsTest {
 
         assertThat(run("cluster config --remove-config retention.ms").succeeded())
                 .containsPattern("retention.ms +-1 = unlimited +file");
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
     }
 
     @Test
@@ -213,10 +213,10 @@ class RetentionCommandsTest {
         assertThat(run("broker delete-orphans 3 --dry-run").succeeded()).hasLineCount(1);
         cluster.stop(3);
         try {
-            CommandResult.await(() -> run("topic describe offline"), out -> out.contains(" none "));
+            CliRunResult.await(() -> run("topic describe offline"), out -> out.contains(" none "));
 
             var result =
-                    CommandResult.await(
+                    CliRunResult.await(
                             () -> run("topic alter offline --config retention.ms=1h"),
                             out -> !out.isEmpty());
 
@@ -240,7 +240,7 @@ class RetentionCommandsTest {
     /// Creates a topic and writes records that are two days old to each partition.
     private static void create(String topic, int partitions, String options, int records) {
         run("topic create " + topic + " --partitions " + partitions + options).succeeded();
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         for (int partition = 0; partition < partitions; partition++) {
             produce(topic, partition, records, System.currentTimeMillis() - 2 * DAY_MS);
         }
@@ -274,12 +274,12 @@ class RetentionCommandsTest {
     }
 
     private static void awaitStoredRecords(String topic, long expected) {
-        CommandResult.await(
+        CliRunResult.await(
                 () -> run("topic describe " + topic), _ -> storedRecords(topic) == expected);
     }
 
-    private static CommandResult run(String line) {
-        return CommandResult.of(line + " --via-bootstrap --bootstrap " + address(1));
+    private static CliRunResult run(String line) {
+        return CliRunResult.of(line + " --via-bootstrap --bootstrap " + address(1));
     }
 
     private static String address(int id) {

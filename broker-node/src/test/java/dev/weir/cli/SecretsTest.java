@@ -148,7 +148,7 @@ class SecretsTest {
 
     @Test
     void toStringHidesTheSecret() {
-        assertThat(node.config().get(BrokerConfigKey.SCHEMA_REGISTRY)).hasToString("[hidden]");
+        assertThat(node.config().get(BrokerConfigKey.SCHEMA_REGISTRY_URL)).hasToString("[hidden]");
     }
 
     @ParameterizedTest
@@ -191,7 +191,7 @@ class SecretsTest {
 
     @Test
     void devClusterConfigurationIsReadableOnlyByTheOwner(@TempDir Path other) throws IOException {
-        var config = DevDirectory.prepare(other, 1, 1, 0, Map.of(KEY, ADDRESS)).getFirst();
+        var config = DevClusterDirectory.prepare(other, 1, 1, 0, Map.of(KEY, ADDRESS)).getFirst();
 
         assertThat(mode(config)).isEqualTo("rw-------");
         assertThat(mode(other.resolve("node-1"))).isEqualTo("rwx------");

@@ -22,7 +22,7 @@ class WeirTest {
     private final StringWriter err = new StringWriter();
 
     @Test
-    void everyCommandExplainsItself() {
+    void everyCommandHasHelp() {
         for (var command : commands(Weir.commandLine(), new ArrayList<>())) {
             var code = run(with(command, "--help"));
 
@@ -33,7 +33,7 @@ class WeirTest {
     }
 
     @Test
-    void everyCommandThatDoesSomethingShowsExamples() {
+    void everyLeafCommandShowsExamples() {
         for (var command : commands(Weir.commandLine(), new ArrayList<>())) {
             var found = find(command);
             if (found.getSubcommands().isEmpty()) {
@@ -43,7 +43,7 @@ class WeirTest {
     }
 
     @Test
-    void aWordThatIsNoCommandIsOneLineWithTheNearestOne() {
+    void unknownCommandPrintsOneLineWithSuggestion() {
         assertThat(run("topics", "list")).isEqualTo(2);
 
         assertThat(err.toString().strip().lines()).hasSize(1);
@@ -52,14 +52,14 @@ class WeirTest {
 
     /// All that the JVM cannot read looks the same to it: two groups would be one.
     @Test
-    void anArgumentThatCameAsNoCharactersIsRefused() {
+    void rejectsUndecodableArgument() {
         assertThat(run("consume", "t", "--group", "\uFFFD\uFFFD")).isEqualTo(2);
 
         assertThat(err.toString()).startsWith("error: argument 4").contains("LC_ALL");
     }
 
     @Test
-    void helpIsACommandToo() {
+    void helpSubcommandPrintsUsage() {
         assertThat(run("help", "topic", "create")).isZero();
         assertThat(out.toString()).startsWith("Usage: weir topic create");
         out.getBuffer().setLength(0);
@@ -69,18 +69,18 @@ class WeirTest {
     }
 
     @Test
-    void numbersAreTheSameInEveryLanguage(@TempDir Path directory) throws Exception {
+    void numbersAreFormattedIndependentlyOfLocale(@TempDir Path directory) throws Exception {
         var config = Files.writeString(directory.resolve("c"), "node.id=1\nnode.id=2\n");
-        var egypt = List.of("-Duser.language=ar", "-Duser.country=EG");
+        var arabicLocale = List.of("-Duser.language=ar", "-Duser.country=EG");
         var words = List.of("server", "--config", config.toString());
-        var process = OwnProgram.process(egypt, words).start();
+        var process = SelfLauncher.process(arabicLocale, words).start();
 
         assertThat(process.errorReader().readLine()).contains("set twice, first in line 1:");
         assertThat(process.waitFor()).isEqualTo(1);
     }
 
     @Test
-    void whatIsPrintedForAPipeHasNoEscapeCodes() {
+    void pipedOutputHasNoEscapeCodes() {
         run("--help");
         run("topic", "--nonsense");
 
@@ -88,35 +88,35 @@ class WeirTest {
     }
 
     @Test
-    void aDirectoryForAConfigurationFileIsOneLine(@TempDir Path directory) {
+    void directoryAsConfigFilePrintsOneLine(@TempDir Path directory) {
         assertThat(run("server", "--config", directory.toString())).isEqualTo(1);
 
         assertThat(err.toString().strip()).endsWith("is a directory: name the file in it");
     }
 
     @Test
-    void aNumberOfNodesThatNoClusterHasIsRefusedClearly() {
+    void rejectsInvalidNodeCount() {
         assertThat(run("dev", "--nodes", "0")).isEqualTo(1);
 
         assertThat(err.toString()).isEqualToIgnoringNewLines("error: --nodes 0: use 1 to 99");
     }
 
     @Test
-    void aBenchmarkThatKillsNodesTakesNoClusterOfOthers() {
+    void failoverBenchRejectsExternalCluster() {
         assertThat(run("bench", "failover", "--bootstrap", "127.0.0.1:9400")).isEqualTo(1);
 
         assertThat(err.toString()).contains("--bootstrap", "leave the option out");
     }
 
     @Test
-    void aVictimThatIsNoneIsRefusedWithTheWordsThereAre() {
+    void rejectsUnknownVictimAndListsChoices() {
         assertThat(run("bench", "failover", "--victim", "everybody")).isEqualTo(2);
 
         assertThat(err.toString()).contains("leader, leader+controller, follower, stop, planned");
     }
 
     @Test
-    void aMissingConfigurationFileIsOneLine() {
+    void missingConfigFilePrintsOneLine() {
         assertThat(run("server", "--config", "/does/not\u001b/exist")).isEqualTo(1);
 
         assertThat(err.toString().strip())
@@ -124,11 +124,11 @@ class WeirTest {
     }
 
     @Test
-    void theUsualWayToStartANodeMeansTheSameAsAnyOther() {
+    void serverFastPathBehavesLikeFullParser() {
         var usual = new String[] {"server", "--config", "/does/not/exist"};
         var other = new String[] {"server", "--config=/does/not/exist"};
-        assertThat(ServerCommand.plain(usual)).isPresent();
-        assertThat(ServerCommand.plain(other)).isEmpty();
+        assertThat(ServerCommand.tryParseFast(usual)).isPresent();
+        assertThat(ServerCommand.tryParseFast(other)).isEmpty();
 
         assertThat(run(other)).isEqualTo(1);
         var line = err.toString();
@@ -139,13 +139,13 @@ class WeirTest {
     }
 
     @Test
-    void aNodeIsNotStartedWithAnOptionForAFile() {
+    void serverRejectsInvalidOptionValues() {
         assertThat(run("server", "--config", "--stop-with")).isEqualTo(2);
         assertThat(run("server", "--config", "f", "--stop-with", "nobody")).isEqualTo(2);
     }
 
     @Test
-    void aShellCompletesCommandsOptionsAndTheirValues(@TempDir Path directory) throws Exception {
+    void bashCompletesCommandsOptionsAndValues(@TempDir Path directory) throws Exception {
         assertThat(run("completion", "bash")).isZero();
         var script = Files.writeString(directory.resolve("weir"), out.toString());
 
@@ -158,10 +158,10 @@ class WeirTest {
 
     /// What bash proposes for the last word.
     private static List<String> completed(Path script, String... words) throws Exception {
-        var ask =
+        var completionScript =
                 ". \"$0\" && COMP_WORDS=(\"$@\") && COMP_CWORD=$(($# - 1)) && _complete_weir"
                         + " 2>/dev/null; printf '%s\\n' \"${COMPREPLY[@]}\"";
-        var command = new ArrayList<>(List.of("bash", "-c", ask, script.toString()));
+        var command = new ArrayList<>(List.of("bash", "-c", completionScript, script.toString()));
         command.addAll(List.of(words));
         var bash = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
         try (var lines = bash.inputReader()) {
@@ -170,7 +170,7 @@ class WeirTest {
     }
 
     @Test
-    void theVersionIsPrinted() {
+    void printsVersion() {
         assertThat(run("--version")).isZero();
         assertThat(out.toString()).startsWith("weir ");
     }

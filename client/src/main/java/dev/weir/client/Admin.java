@@ -70,12 +70,12 @@ import java.util.stream.Collectors;
 /// Every method throws [ClientException]: `Refused` with the server's reason, or `Unreachable`.
 public final class Admin {
 
-    private final Calls calls;
-    private final LeaderOffsets offsets;
+    private final RetryingRpcClient rpc;
+    private final PartitionOffsetsFetcher offsets;
 
-    Admin(ConnectionConfig config, Nodes nodes) {
-        this.calls = new Calls(nodes, config.requestTimeout());
-        this.offsets = new LeaderOffsets(nodes);
+    Admin(ConnectionConfig config, NodeConnections nodes) {
+        this.rpc = new RetryingRpcClient(nodes, config.requestTimeout());
+        this.offsets = new PartitionOffsetsFetcher(nodes);
     }
 
     /// Creates a topic.
@@ -85,21 +85,22 @@ public final class Admin {
         var request =
                 CreateTopicRequest.newBuilder()
                         .setName(topic.name())
-                        .setPartitions(topic.partitions())
+                        .setPartitions(topic.numPartitions())
                         .setReplicationFactor(topic.replicationFactor())
                         .putAllConfigs(topic.configs())
                         .setValidateOnly(validateOnly)
                         .build();
-        var response = change(stub -> stub.createTopic(request));
-        return Descriptions.topic(response.getTopic(), response.getMetadataOffset());
+        var response = mutate(stub -> stub.createTopic(request));
+        return ProtoConverter.topic(response.getTopic(), response.getMetadataOffset());
     }
 
     /// Deletes a topic and its records.
     ///
     /// @return metadata offset of the deletion
     public long deleteTopic(String name) {
-        var request = DeleteTopicRequest.newBuilder().setTopic(Descriptions.topicRef(name)).build();
-        return change(stub -> stub.deleteTopic(request)).getMetadataOffset();
+        var request =
+                DeleteTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
+        return mutate(stub -> stub.deleteTopic(request)).getMetadataOffset();
     }
 
     /// Adds partitions, sets and removes configs, with [AlterMode#KEEP_RECORDS].
@@ -115,16 +116,16 @@ public final class Admin {
     public AlteredTopic alterTopic(String name, TopicChange change, AlterMode mode) {
         var request =
                 AlterTopicRequest.newBuilder()
-                        .setTopic(Descriptions.topicRef(name))
+                        .setTopic(ProtoConverter.topicRef(name))
                         .setPartitions(change.partitions())
                         .putAllSetConfigs(change.setConfigs())
                         .addAllRemoveConfigs(change.removeConfigs())
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        var response = change(stub -> stub.alterTopic(request));
+        var response = mutate(stub -> stub.alterTopic(request));
         return new AlteredTopic(
-                Descriptions.topic(response.getTopic(), response.getMetadataOffset()),
+                ProtoConverter.topic(response.getTopic(), response.getMetadataOffset()),
                 List.copyOf(response.getWarningsList()),
                 response.getDeletionPlan());
     }
@@ -141,36 +142,39 @@ public final class Admin {
                 (partition, position) ->
                         request.addPartitions(
                                 RecordsToDelete.newBuilder()
-                                        .setTopic(Descriptions.topicRef(partition.topic()))
+                                        .setTopic(ProtoConverter.topicRef(partition.topic()))
                                         .setPartition(partition.partition())
-                                        .setBefore(Descriptions.start(position))));
-        return change(stub -> stub.deleteRecords(request.build())).getPartitionsList().stream()
-                .map(Descriptions::deleted)
+                                        .setBefore(ProtoConverter.startPosition(position))));
+        return mutate(stub -> stub.deleteRecords(request.build())).getPartitionsList().stream()
+                .map(ProtoConverter::deletedRecords)
                 .toList();
     }
 
     /// All topics, by name.
     public List<TopicListing> listTopics(boolean includeInternal) {
         var request = ListTopicsRequest.newBuilder().setIncludeInternal(includeInternal).build();
-        return ask(stub -> stub.listTopics(request)).getTopicsList().stream()
-                .map(Descriptions::listing)
+        return query(stub -> stub.listTopics(request)).getTopicsList().stream()
+                .map(ProtoConverter::listing)
                 .toList();
     }
 
     /// One topic in full.
     public TopicDescription describeTopic(String name) {
         var request =
-                DescribeTopicRequest.newBuilder().setTopic(Descriptions.topicRef(name)).build();
-        var response = ask(stub -> stub.describeTopic(request));
-        return Descriptions.topic(offsets.addTo(response.getTopic()), response.getMetadataOffset());
+                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
+        var response = query(stub -> stub.describeTopic(request));
+        return ProtoConverter.topic(
+                offsets.withOffsets(response.getTopic()), response.getMetadataOffset());
     }
 
     /// What the replicas of a topic take of their nodes' disks: by partition, then by node. Those
     /// of nodes that do not answer are missing.
     public List<ReplicaUsage> describeReplicas(String topic) {
         var request =
-                DescribeReplicasRequest.newBuilder().setTopic(Descriptions.topicRef(topic)).build();
-        return ask(stub -> stub.describeReplicas(request)).getReplicasList().stream()
+                DescribeReplicasRequest.newBuilder()
+                        .setTopic(ProtoConverter.topicRef(topic))
+                        .build();
+        return query(stub -> stub.describeReplicas(request)).getReplicasList().stream()
                 .map(ReplicaUsage::of)
                 .toList();
     }
@@ -183,32 +187,32 @@ public final class Admin {
             TopicPartition partition, SalvageResult.Mode mode, Duration timeout) {
         var request =
                 SalvagePartitionRequest.newBuilder()
-                        .setPartition(ref(partition))
+                        .setPartition(partitionRef(partition))
                         .setExecute(mode != SalvageResult.Mode.PREVIEW)
                         .setIgnoreUnavailable(
                                 mode == SalvageResult.Mode.EXECUTE_IGNORING_UNAVAILABLE)
                         .build();
         return SalvageResult.of(
-                change(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
+                mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
     }
 
     /// The configuration of a scope.
-    public List<ConfigValue> describeConfigs(ConfigScope scope) {
+    public List<ConfigValue> describeConfigs(ConfigResource scope) {
         var request =
-                DescribeConfigsRequest.newBuilder().setScope(Descriptions.scope(scope)).build();
+                DescribeConfigsRequest.newBuilder().setScope(ProtoConverter.scope(scope)).build();
         var response =
-                calls.ask(
+                rpc.query(
                         channel ->
-                                calls.withAttemptDeadline(AdminServiceGrpc.newBlockingStub(channel))
+                                rpc.withAttemptDeadline(AdminServiceGrpc.newBlockingStub(channel))
                                         .describeConfigs(request));
-        return response.getConfigsList().stream().map(Descriptions::config).toList();
+        return response.getConfigsList().stream().map(ProtoConverter::config).toList();
     }
 
     /// Sets and removes configuration keys of a scope, all or nothing, with
     /// [AlterMode#KEEP_RECORDS].
     ///
     /// @return metadata offset of the change
-    public long alterConfigs(ConfigScope scope, Map<String, String> set, List<String> remove) {
+    public long alterConfigs(ConfigResource scope, Map<String, String> set, List<String> remove) {
         return alterConfigs(scope, set, remove, AlterMode.KEEP_RECORDS).getMetadataOffset();
     }
 
@@ -216,16 +220,16 @@ public final class Admin {
     ///
     /// @return the metadata offset of the change, and the stored records that it deletes
     public AlterConfigsResponse alterConfigs(
-            ConfigScope scope, Map<String, String> set, List<String> remove, AlterMode mode) {
+            ConfigResource scope, Map<String, String> set, List<String> remove, AlterMode mode) {
         var request =
                 AlterConfigsRequest.newBuilder()
-                        .setScope(Descriptions.scope(scope))
+                        .setScope(ProtoConverter.scope(scope))
                         .putAllSet(set)
                         .addAllRemove(remove)
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        return change(stub -> stub.alterConfigs(request));
+        return mutate(stub -> stub.alterConfigs(request));
     }
 
     /// Lists, and optionally deletes, the partition directories of a node that belong to earlier
@@ -241,7 +245,7 @@ public final class Admin {
                         .addAllTopicIds(topicIds)
                         .setAllowDeletion(allowDeletion)
                         .build();
-        return change(stub -> stub.deleteOrphanedPartitions(request)).getPartitionsList();
+        return mutate(stub -> stub.deleteOrphanedPartitions(request)).getPartitionsList();
     }
 
     /// The nodes, as the metadata have them.
@@ -251,17 +255,17 @@ public final class Admin {
 
     /// The nodes.
     ///
-    /// @param asksNodes whether each is asked what it runs and what its clock shows; takes 2 s
+    /// @param queryNodes whether each is asked what it runs and what its clock shows; takes 2 s
     ///   where one is silent
-    public ClusterDescription describeCluster(boolean asksNodes) {
-        var request = DescribeClusterRequest.newBuilder().setIncludeNodeInfo(asksNodes).build();
-        return Descriptions.cluster(ask(stub -> stub.describeCluster(request)));
+    public ClusterDescription describeCluster(boolean queryNodes) {
+        var request = DescribeClusterRequest.newBuilder().setIncludeNodeInfo(queryNodes).build();
+        return ProtoConverter.cluster(query(stub -> stub.describeCluster(request)));
     }
 
     /// The metadata quorum.
     public QuorumDescription describeQuorum() {
-        return Descriptions.quorum(
-                ask(stub -> stub.describeQuorum(DescribeQuorumRequest.getDefaultInstance())));
+        return ProtoConverter.quorum(
+                query(stub -> stub.describeQuorum(DescribeQuorumRequest.getDefaultInstance())));
     }
 
     /// Adds a voter, which runs and waits for it, to the metadata quorum.
@@ -277,7 +281,7 @@ public final class Admin {
                         .setHost(host)
                         .setPort(port)
                         .build();
-        return Descriptions.voters(change(stub -> stub.addVoter(request)).getVotersList());
+        return ProtoConverter.voters(mutate(stub -> stub.addVoter(request)).getVotersList());
     }
 
     /// Removes a voter, live or lost, from the metadata quorum.
@@ -287,7 +291,7 @@ public final class Admin {
                         .setNodeId(nodeId)
                         .setDirectoryId(directoryId)
                         .build();
-        return Descriptions.voters(change(stub -> stub.removeVoter(request)).getVotersList());
+        return ProtoConverter.voters(mutate(stub -> stub.removeVoter(request)).getVotersList());
     }
 
     /// Gives partitions back to their preferred leaders, or has any live replica lead where nobody
@@ -307,13 +311,13 @@ public final class Admin {
         if (topic != null) {
             var chosen =
                     partitions.isEmpty()
-                            ? partitionsOf(topic)
+                            ? partitionsFor(topic)
                             : partitions.stream()
                                     .map(number -> new TopicPartition(topic, number))
                                     .toList();
-            chosen.forEach(partition -> request.addPartitions(ref(partition)));
+            chosen.forEach(partition -> request.addPartitions(partitionRef(partition)));
         }
-        return change(stub -> stub.electLeaders(request.build())).getElectedList().stream()
+        return mutate(stub -> stub.electLeaders(request.build())).getElectedList().stream()
                 .map(elected -> new TopicPartition(elected.getTopic(), elected.getPartition()))
                 .toList();
     }
@@ -323,7 +327,7 @@ public final class Admin {
     /// @return metadata offset of the change
     public long removeBroker(int nodeId) {
         var request = RemoveBrokerRequest.newBuilder().setNodeId(nodeId).build();
-        return change(stub -> stub.removeBroker(request)).getMetadataOffset();
+        return mutate(stub -> stub.removeBroker(request)).getMetadataOffset();
     }
 
     /// The whole metadata, as the wire has it.
@@ -332,14 +336,14 @@ public final class Admin {
     public GetMetadataResponse metadata(OptionalLong atOffset) {
         var request = GetMetadataRequest.newBuilder();
         atOffset.ifPresent(request::setAtOffset);
-        return ask(stub -> stub.getMetadata(request.build()));
+        return query(stub -> stub.getMetadata(request.build()));
     }
 
     /// Follows the metadata.
     ///
     /// @param afterOffset go on after this metadata offset; empty: begin with a snapshot
     public MetadataWatch watchMetadata(OptionalLong afterOffset) {
-        return new MetadataStream(calls, afterOffset);
+        return new ReconnectingMetadataWatch(rpc, afterOffset);
     }
 
     /// Why a partition is unavailable, under-replicated or behind, as the wire has it: a finding
@@ -347,7 +351,7 @@ public final class Admin {
     public ExplainPartitionResponse explainPartition(TopicPartition partition) {
         var request =
                 ExplainPartitionRequest.newBuilder()
-                        .setTopic(Descriptions.topicRef(partition.topic()))
+                        .setTopic(ProtoConverter.topicRef(partition.topic()))
                         .setPartition(partition.partition())
                         .build();
         return explain(stub -> stub.explainPartition(request));
@@ -360,7 +364,7 @@ public final class Admin {
     public ExplainRecordResponse explainRecord(TopicPartition partition, long offset) {
         var request =
                 ExplainRecordRequest.newBuilder()
-                        .setTopic(Descriptions.topicRef(partition.topic()))
+                        .setTopic(ProtoConverter.topicRef(partition.topic()))
                         .setPartition(partition.partition())
                         .setOffset(offset)
                         .build();
@@ -381,12 +385,12 @@ public final class Admin {
     /// What was changed in the cluster, and by whom, the newest first.
     ///
     /// @param text that a change's words have in them; empty: all
-    /// @param max at least 1
-    public List<HistoryEntry> listChanges(String text, int max) {
-        var request = ListChangesRequest.newBuilder().setText(text).setMax(max).build();
-        return calls.ask(
+    /// @param maxResults at least 1
+    public List<HistoryEntry> listChanges(String text, int maxResults) {
+        var request = ListChangesRequest.newBuilder().setText(text).setMax(maxResults).build();
+        return rpc.query(
                         channel ->
-                                calls.withAttemptDeadline(
+                                rpc.withAttemptDeadline(
                                                 ClusterStatusServiceGrpc.newBlockingStub(channel))
                                         .listChanges(request))
                 .getChangesList();
@@ -394,16 +398,16 @@ public final class Admin {
 
     /// The node that answers, and its limits.
     public ServerInfo serverInfo() {
-        return Descriptions.serverInfo(
-                ask(stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance())));
+        return ProtoConverter.serverInfo(
+                query(stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance())));
     }
 
     /// All consumer groups, by name.
     public List<GroupListing> listGroups() {
-        return askGroups(stub -> stub.listGroups(ListGroupsRequest.getDefaultInstance()))
+        return queryGroups(stub -> stub.listGroups(ListGroupsRequest.getDefaultInstance()))
                 .getGroupsList()
                 .stream()
-                .map(GroupDescriptions::listing)
+                .map(GroupProtoConverter::listing)
                 .toList();
     }
 
@@ -411,53 +415,53 @@ public final class Admin {
     /// neither members nor offsets.
     public GroupDescription describeGroup(String group) {
         var request = DescribeGroupRequest.newBuilder().setGroup(group).build();
-        return GroupDescriptions.group(askGroups(stub -> stub.describeGroup(request)));
+        return GroupProtoConverter.group(queryGroups(stub -> stub.describeGroup(request)));
     }
 
     /// Forgets a consumer group and its offsets. `Refused` with `GROUP_NOT_EMPTY` while it has
     /// members.
     public void deleteGroup(String group) {
         var request = DeleteGroupRequest.newBuilder().setGroup(group).build();
-        changeGroups(stub -> stub.deleteGroup(request));
+        mutateGroups(stub -> stub.deleteGroup(request));
     }
 
     /// Sets where a consumer group goes on, all or nothing; makes the group if there is none.
     /// `Refused` with `GROUP_NOT_EMPTY` while a member owns one of the partitions.
     ///
     /// @param offsets of the next record to read
-    public void setOffsets(String group, Map<TopicPartition, Long> offsets) {
-        setOffsets(group, offsets, Map.of());
+    public void alterGroupOffsets(String group, Map<TopicPartition, Long> offsets) {
+        alterGroupOffsets(group, offsets, Map.of());
     }
 
     /// The same, with what the group's programs keep beside their offsets.
     ///
     /// @param offsets of the next record to read
     /// @param metadata at most 4096 characters for a partition; may lack some
-    public void setOffsets(
+    public void alterGroupOffsets(
             String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
         offsets.forEach(
                 (partition, offset) ->
                         request.addOffsets(
                                 GroupOffset.newBuilder()
-                                        .setTopic(Descriptions.topicRef(partition.topic()))
+                                        .setTopic(ProtoConverter.topicRef(partition.topic()))
                                         .setPartition(partition.partition())
                                         .setOffset(offset)
                                         .setMetadata(metadata.getOrDefault(partition, ""))));
-        changeGroups(stub -> stub.commitOffsets(request.build()));
+        mutateGroups(stub -> stub.commitOffsets(request.build()));
     }
 
     /// Forgets how far a consumer group got in these partitions: it begins there as if it had never
-    /// read them. Refused like [#setOffsets].
-    public void removeOffsets(String group, Collection<TopicPartition> partitions) {
+    /// read them. Refused like [#alterGroupOffsets].
+    public void deleteGroupOffsets(String group, Collection<TopicPartition> partitions) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
-        partitions.forEach(partition -> request.addRemoved(ref(partition)));
-        changeGroups(stub -> stub.commitOffsets(request.build()));
+        partitions.forEach(partition -> request.addRemoved(partitionRef(partition)));
+        mutateGroups(stub -> stub.commitOffsets(request.build()));
     }
 
-    /// Has a consumer group go on elsewhere. Refused like [#setOffsets].
+    /// Has a consumer group go on elsewhere. Refused like [#alterGroupOffsets].
     ///
-    /// @param partitions [#partitionsOf] names those of a whole topic
+    /// @param partitions [#partitionsFor] names those of a whole topic
     /// @param position of each partition; an offset outside of the log becomes the nearest one in
     ///   it
     /// @param dryRun says what would change, also while members own the partitions, and changes
@@ -468,10 +472,12 @@ public final class Admin {
             Collection<TopicPartition> partitions,
             StartPosition position,
             boolean dryRun) {
-        return applied(group, resetsOf(group).to(partitions, position), dryRun);
+        return applyUnlessDryRun(
+                group, resetPlannerFor(group).resetTo(partitions, position), dryRun);
     }
 
-    /// Has a consumer group read records again, or leave some out. Refused like [#setOffsets].
+    /// Has a consumer group read records again, or leave some out. Refused like
+    /// [#alterGroupOffsets].
     ///
     /// @param records in each partition: negative to go back, positive to go on, from the committed
     ///   offset, or from the log start where nothing was committed; never beyond the log
@@ -479,23 +485,25 @@ public final class Admin {
     /// @return one for each partition, in their order
     public List<OffsetReset> shiftOffsets(
             String group, Collection<TopicPartition> partitions, long records, boolean dryRun) {
-        return applied(group, resetsOf(group).by(partitions, records), dryRun);
+        return applyUnlessDryRun(
+                group, resetPlannerFor(group).shiftBy(partitions, records), dryRun);
     }
 
-    private OffsetResets resetsOf(String group) {
+    private OffsetResetPlanner resetPlannerFor(String group) {
         try {
-            return new OffsetResets(calls, describeGroup(group).partitions());
-        } catch (ClientException.Refused e) {
+            return new OffsetResetPlanner(rpc, describeGroup(group).partitions());
+        } catch (ClientException.Rejected e) {
             if (e.reason().equals("UNKNOWN_GROUP")) {
-                return new OffsetResets(calls, List.of());
+                return new OffsetResetPlanner(rpc, List.of());
             }
             throw e;
         }
     }
 
-    private List<OffsetReset> applied(String group, List<OffsetReset> resets, boolean dryRun) {
+    private List<OffsetReset> applyUnlessDryRun(
+            String group, List<OffsetReset> resets, boolean dryRun) {
         if (!dryRun) {
-            setOffsets(
+            alterGroupOffsets(
                     group,
                     resets.stream()
                             .collect(
@@ -506,58 +514,57 @@ public final class Admin {
     }
 
     /// All partitions of a topic, ascending.
-    public List<TopicPartition> partitionsOf(String topic) {
+    public List<TopicPartition> partitionsFor(String topic) {
         var request =
-                DescribeTopicRequest.newBuilder().setTopic(Descriptions.topicRef(topic)).build();
-        return ask(stub -> stub.describeTopic(request)).getTopic().getPartitionsList().stream()
+                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
+        return query(stub -> stub.describeTopic(request)).getTopic().getPartitionsList().stream()
                 .map(partition -> new TopicPartition(topic, partition.getPartition()))
                 .toList();
     }
 
-    private static PartitionRef ref(TopicPartition partition) {
+    private static PartitionRef partitionRef(TopicPartition partition) {
         return PartitionRef.newBuilder()
-                .setTopic(Descriptions.topicRef(partition.topic()))
+                .setTopic(ProtoConverter.topicRef(partition.topic()))
                 .setPartition(partition.partition())
                 .build();
     }
 
-    private <T> T askGroups(Function<GroupServiceBlockingStub, T> question) {
-        return calls.ask(
+    private <T> T queryGroups(Function<GroupServiceBlockingStub, T> call) {
+        return rpc.query(
                 channel ->
-                        question.apply(
-                                calls.withAttemptDeadline(
+                        call.apply(
+                                rpc.withAttemptDeadline(
                                         GroupServiceGrpc.newBlockingStub(channel))));
     }
 
-    private <T> void changeGroups(Function<GroupServiceBlockingStub, T> change) {
+    private <T> void mutateGroups(Function<GroupServiceBlockingStub, T> change) {
         var unused =
-                calls.change(
+                rpc.mutate(
                         channel ->
                                 change.apply(
-                                        calls.withDeadline(
+                                        rpc.withDeadline(
                                                 GroupServiceGrpc.newBlockingStub(channel))));
     }
 
-    private <T> T ask(Function<MetadataServiceBlockingStub, T> question) {
-        return calls.ask(
+    private <T> T query(Function<MetadataServiceBlockingStub, T> call) {
+        return rpc.query(
                 channel ->
-                        question.apply(
-                                calls.withAttemptDeadline(
+                        call.apply(
+                                rpc.withAttemptDeadline(
                                         MetadataServiceGrpc.newBlockingStub(channel))));
     }
 
-    private <T> T explain(Function<ExplainServiceBlockingStub, T> question) {
-        return calls.ask(
+    private <T> T explain(Function<ExplainServiceBlockingStub, T> call) {
+        return rpc.query(
                 channel ->
-                        question.apply(
-                                calls.withAttemptDeadline(
+                        call.apply(
+                                rpc.withAttemptDeadline(
                                         ExplainServiceGrpc.newBlockingStub(channel))));
     }
 
-    private <T> T change(Function<AdminServiceBlockingStub, T> change) {
-        return calls.change(
+    private <T> T mutate(Function<AdminServiceBlockingStub, T> change) {
+        return rpc.mutate(
                 channel ->
-                        change.apply(
-                                calls.withDeadline(AdminServiceGrpc.newBlockingStub(channel))));
+                        change.apply(rpc.withDeadline(AdminServiceGrpc.newBlockingStub(channel))));
     }
 }

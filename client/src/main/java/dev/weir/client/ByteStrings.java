@@ -18,22 +18,22 @@ final class ByteStrings {
     private ByteStrings() {}
 
     static ByteBuffer unwrap(ByteString bytes) {
-        var piece = new OnePiece(bytes.size());
+        var output = new SingleChunkOutput(bytes.size());
         try {
-            UnsafeByteOperations.unsafeWriteTo(bytes, piece);
+            UnsafeByteOperations.unsafeWriteTo(bytes, output);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // memory does not fail
         }
-        return piece.buffer == null ? ByteBuffer.wrap(bytes.toByteArray()) : piece.buffer;
+        return output.buffer == null ? ByteBuffer.wrap(bytes.toByteArray()) : output.buffer;
     }
 
     /// Keeps what is written if it comes at once.
-    private static final class OnePiece extends ByteOutput {
+    private static final class SingleChunkOutput extends ByteOutput {
 
         private final int size;
         private @Nullable ByteBuffer buffer;
 
-        OnePiece(int size) {
+        SingleChunkOutput(int size) {
             this.size = size;
         }
 

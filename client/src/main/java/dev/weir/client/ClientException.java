@@ -27,7 +27,7 @@ public abstract sealed class ClientException extends RuntimeException {
     public abstract String reason();
 
     /// The server refused, and said why (docs/errors.md).
-    public static final class Refused extends ClientException {
+    public static final class Rejected extends ClientException {
 
         private final Status.Code code;
         private final String reason;
@@ -39,7 +39,7 @@ public abstract sealed class ClientException extends RuntimeException {
         /// @param reason `ErrorInfo.reason`, or the code's name if there is none
         /// @param metadata `ErrorInfo.metadata`
         /// @param retryDelay `RetryInfo.retry_delay`
-        public Refused(
+        public Rejected(
                 Status.Code code,
                 String reason,
                 String message,
@@ -88,9 +88,9 @@ public abstract sealed class ClientException extends RuntimeException {
 
     /// This program cannot talk to any cluster: a class that the client needs is missing, or is
     /// there in a version that does not fit. The cause names it.
-    public static final class Unusable extends ClientException {
+    public static final class IncompatibleClasspath extends ClientException {
 
-        public Unusable(LinkageError cause) {
+        public IncompatibleClasspath(LinkageError cause) {
             super(
                     "the class path does not fit this client: "
                             + cause
@@ -145,14 +145,14 @@ public abstract sealed class ClientException extends RuntimeException {
     }
 
     /// The producer's memory stayed full for longer than its `maxBlock`. The record was not taken.
-    public static final class MemoryExhausted extends ClientException {
+    public static final class BufferExhausted extends ClientException {
 
-        public MemoryExhausted(String message) {
+        public BufferExhausted(String message) {
             super(message);
         }
 
         /// @param cause what the last attempt to send failed with; `null` if none did
-        public MemoryExhausted(String message, @Nullable Throwable cause) {
+        public BufferExhausted(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
 
@@ -207,29 +207,29 @@ public abstract sealed class ClientException extends RuntimeException {
         private final TopicPartition partition;
         private final long offset;
         private final OptionalLong nextOffset;
-        private final String damage;
+        private final String detail;
 
         /// A batch that stops a reader.
         ///
         /// @param offset first offset of the batch
         /// @param nextOffset first offset after it; empty if that cannot be told
-        /// @param damage what is wrong with it
+        /// @param detail what is wrong with it
         public CorruptBatch(
                 TopicPartition partition,
                 long offset,
                 OptionalLong nextOffset,
-                String damage,
+                String detail,
                 @Nullable Throwable cause) {
-            super(describe(partition, offset, nextOffset, damage), cause);
+            super(describe(partition, offset, nextOffset, detail), cause);
             this.partition = partition;
             this.offset = offset;
             this.nextOffset = nextOffset;
-            this.damage = damage;
+            this.detail = detail;
         }
 
         private static String describe(
-                TopicPartition partition, long offset, OptionalLong nextOffset, String damage) {
-            var text = partition + ": the batch at offset " + offset + " is damaged: " + damage;
+                TopicPartition partition, long offset, OptionalLong nextOffset, String detail) {
+            var text = partition + ": the batch at offset " + offset + " is damaged: " + detail;
             return nextOffset.isEmpty()
                     ? text
                     : text
@@ -259,8 +259,8 @@ public abstract sealed class ClientException extends RuntimeException {
         }
 
         /// What is wrong with it.
-        public String damage() {
-            return damage;
+        public String detail() {
+            return detail;
         }
 
         @Override
@@ -271,11 +271,11 @@ public abstract sealed class ClientException extends RuntimeException {
 
     /// A consumer has no place to begin: the group never committed in these partitions, and the
     /// configuration names no start. Seek, and poll on.
-    public static final class NoStart extends ClientException {
+    public static final class NoOffsetForPartition extends ClientException {
 
         private final Set<TopicPartition> partitions;
 
-        public NoStart(Set<TopicPartition> partitions) {
+        public NoOffsetForPartition(Set<TopicPartition> partitions) {
             super("nothing is committed, and no start is configured, for " + partitions);
             this.partitions = Set.copyOf(partitions);
         }

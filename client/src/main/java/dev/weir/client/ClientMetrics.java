@@ -25,19 +25,19 @@ public final class ClientMetrics {
     /// @param tags tell it from others in the same registry
     public static MeterBinder of(Producer producer, Tags tags) {
         return registry -> {
-            var meters = new Meters<>(registry, producer, tags);
+            var meters = new MeterFactory<>(registry, producer, tags);
             meters.counter(
                     "weir_producer_delivered_records",
                     "Records that were acknowledged.",
-                    each -> each.counts().deliveredRecords.sum());
+                    each -> each.stats().deliveredRecords.sum());
             meters.counter(
                     "weir_producer_delivered_bytes",
                     "Size of their batches, as sent.",
-                    each -> each.counts().deliveredBytes.sum());
+                    each -> each.stats().deliveredBytes.sum());
             meters.counter(
                     "weir_producer_failed_records",
                     "Records that were refused or ran out of time.",
-                    each -> each.counts().failedRecords.sum());
+                    each -> each.stats().failedRecords.sum());
             meters.gauge(
                     "weir_producer_used_memory_bytes",
                     "Buffers of records without an answer.",
@@ -45,8 +45,8 @@ public final class ClientMetrics {
             FunctionTimer.builder(
                             "weir_producer_delivery",
                             producer,
-                            each -> each.counts().deliveredBatches.sum(),
-                            each -> each.counts().deliveryNs.sum(),
+                            each -> each.stats().deliveredBatches.sum(),
+                            each -> each.stats().deliveryNs.sum(),
                             TimeUnit.NANOSECONDS)
                     .description("From the first record of a batch to its answer.")
                     .tags(tags)
@@ -59,19 +59,19 @@ public final class ClientMetrics {
     /// @param tags tell it from others in the same registry
     public static MeterBinder of(Consumer consumer, Tags tags) {
         return registry -> {
-            var meters = new Meters<>(registry, consumer, tags);
+            var meters = new MeterFactory<>(registry, consumer, tags);
             meters.counter(
                     "weir_consumer_read_records",
                     "Records of the batches that polls returned.",
-                    each -> each.counts().readRecords.sum());
+                    each -> each.stats().readRecords.sum());
             meters.counter(
                     "weir_consumer_read_bytes",
                     "Size of those batches, as stored.",
-                    each -> each.counts().readBytes.sum());
+                    each -> each.stats().readBytes.sum());
             meters.counter(
                     "weir_consumer_lost_partitions",
                     "Partitions that went to others because the group took the consumer for dead.",
-                    each -> each.counts().lostPartitions.sum());
+                    each -> each.stats().lostPartitions.sum());
             meters.counter(
                     "weir_consumer_skipped_batches",
                     "Damaged batches that were left out, as `skipCorrupt` says. Should stay 0.",
@@ -79,25 +79,28 @@ public final class ClientMetrics {
             meters.gauge(
                     "weir_consumer_assigned_partitions",
                     "Partitions that the consumer reads.",
-                    each -> each.counts().assignedPartitions);
+                    each -> each.stats().assignedPartitions);
             meters.gauge(
                     "weir_consumer_lag_records",
                     "Records that it has yet to read, at its last poll.",
-                    each -> each.counts().lagRecords);
+                    each -> each.stats().lagRecords);
         };
     }
 
-    private record Meters<T>(MeterRegistry registry, T of, Tags tags) {
+    private record MeterFactory<T>(MeterRegistry registry, T source, Tags tags) {
 
         void counter(String name, String description, ToDoubleFunction<T> value) {
-            FunctionCounter.builder(name, of, value)
+            FunctionCounter.builder(name, source, value)
                     .description(description)
                     .tags(tags)
                     .register(registry);
         }
 
         void gauge(String name, String description, ToDoubleFunction<T> value) {
-            Gauge.builder(name, of, value).description(description).tags(tags).register(registry);
+            Gauge.builder(name, source, value)
+                    .description(description)
+                    .tags(tags)
+                    .register(registry);
         }
     }
 }

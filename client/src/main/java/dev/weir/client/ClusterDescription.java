@@ -23,7 +23,7 @@ public record ClusterDescription(
     /// @param incarnation 32 hexadecimal digits, new at each start
     /// @param directoryIds 32 hexadecimal digits each
     /// @param registration number of its registration
-    /// @param answer what it says of itself; empty if it was not asked, or did not answer
+    /// @param info what it says of itself; empty if it was not asked, or did not answer
     public record Broker(
             int nodeId,
             String address,
@@ -32,13 +32,13 @@ public record ClusterDescription(
             String incarnation,
             List<String> directoryIds,
             long registration,
-            Optional<Answer> answer) {}
+            Optional<NodeInfo> info) {}
 
     /// What a node says of itself.
     ///
     /// @param version of its program
     /// @param commit that the program was built from; empty where the build does not say
     /// @param clockAheadMs how far its clock is ahead of that of the node that was called
-    /// @param clockDoubt why it removes nothing for its age now; empty if all is in order
-    public record Answer(String version, String commit, long clockAheadMs, String clockDoubt) {}
+    /// @param clockWarning why it removes nothing for its age now; empty if all is in order
+    public record NodeInfo(String version, String commit, long clockAheadMs, String clockWarning) {}
 }

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /// How to reach a cluster.
 ///
-/// @param bootstrap `HOST:PORT` of one node or more; one is enough
+/// @param bootstrapServers `HOST:PORT` of one node or more; one is enough
 /// @param requestTimeout how long one call may go unanswered before it is given up or, where that
 ///   is safe, sent again
 /// @param keepAlive silence on a connection after which it is probed, at least 10 s; sent data that
@@ -17,22 +17,22 @@ import java.util.regex.Pattern;
 /// @param connectTimeout how long a connection may take to come about
 /// @param routing whether leaders are connected to
 public record ConnectionConfig(
-        List<String> bootstrap,
+        List<String> bootstrapServers,
         Duration requestTimeout,
         Duration keepAlive,
         Duration connectTimeout,
         LeaderRouting routing) {
 
     /// Where a node listens unless told otherwise.
-    public static final String DEFAULT_BOOTSTRAP = "127.0.0.1:9400";
+    public static final String DEFAULT_BOOTSTRAP_SERVERS = "127.0.0.1:9400";
 
     /// Refuses what is no list of addresses.
     public ConnectionConfig {
-        bootstrap = List.copyOf(bootstrap);
-        if (bootstrap.isEmpty()) {
+        bootstrapServers = List.copyOf(bootstrapServers);
+        if (bootstrapServers.isEmpty()) {
             throw new IllegalArgumentException("no bootstrap address");
         }
-        for (var address : bootstrap) {
+        for (var address : bootstrapServers) {
             try {
                 NodeAddress.parse(address);
             } catch (IllegalArgumentException e) {
@@ -48,10 +48,10 @@ public record ConnectionConfig(
 
     /// Addresses separated by commas; requests time out after 30 s, silence is probed after 10 s, a
     /// connection comes about in 500 ms or not at all, leaders are connected to.
-    public static ConnectionConfig of(String bootstrap) {
+    public static ConnectionConfig of(String bootstrapServers) {
         var addresses =
                 Pattern.compile(",")
-                        .splitAsStream(bootstrap)
+                        .splitAsStream(bootstrapServers)
                         .map(String::strip)
                         .filter(address -> !address.isEmpty())
                         .toList();
@@ -66,24 +66,24 @@ public record ConnectionConfig(
     /// The same with another request timeout.
     public ConnectionConfig withRequestTimeout(Duration newRequestTimeout) {
         return new ConnectionConfig(
-                bootstrap, newRequestTimeout, keepAlive, connectTimeout, routing);
+                bootstrapServers, newRequestTimeout, keepAlive, connectTimeout, routing);
     }
 
     /// The same, where silent connections are probed after another time.
     public ConnectionConfig withKeepAlive(Duration newKeepAlive) {
         return new ConnectionConfig(
-                bootstrap, requestTimeout, newKeepAlive, connectTimeout, routing);
+                bootstrapServers, requestTimeout, newKeepAlive, connectTimeout, routing);
     }
 
     /// The same with more or less time for connections to come about.
     public ConnectionConfig withConnectTimeout(Duration newConnectTimeout) {
         return new ConnectionConfig(
-                bootstrap, requestTimeout, keepAlive, newConnectTimeout, routing);
+                bootstrapServers, requestTimeout, keepAlive, newConnectTimeout, routing);
     }
 
     /// The same with another way to leaders.
     public ConnectionConfig withRouting(LeaderRouting newRouting) {
         return new ConnectionConfig(
-                bootstrap, requestTimeout, keepAlive, connectTimeout, newRouting);
+                bootstrapServers, requestTimeout, keepAlive, connectTimeout, newRouting);
     }
 }

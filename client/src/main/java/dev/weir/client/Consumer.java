@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.client.core.GroupPartition;
+import dev.weir.client.core.GroupTopicPartition;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,46 +38,46 @@ public final class Consumer implements AutoCloseable {
     /// How long a run sleeps if nobody has anything for it.
     private static final long IDLE_NS = TimeUnit.HOURS.toNanos(1);
 
-    private static final long COUNT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long METRICS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final ConsumerConfig config;
-    private final RebalanceListener listener;
+    private final ConsumerRebalanceListener listener;
     private final Reader reader;
-    private final Membership membership;
+    private final MembershipManager membership;
 
     /// What the group lets this consumer read.
-    private final Map<TopicPartition, GroupPartition> assigned = new LinkedHashMap<>();
+    private final Map<TopicPartition, GroupTopicPartition> assigned = new LinkedHashMap<>();
 
     /// Those of `assigned` that wait for a seek: the reader does not know them.
-    private final Set<TopicPartition> unplaced = new HashSet<>();
+    private final Set<TopicPartition> withoutPosition = new HashSet<>();
 
-    private final AtomicBoolean isWoken = new AtomicBoolean();
-    private final ConsumerCounts counts = new ConsumerCounts();
-    private Progress progress;
+    private final AtomicBoolean isWakeupRequested = new AtomicBoolean();
+    private final ConsumerStats stats = new ConsumerStats();
+    private ProcessingProgress progress;
 
     /// What the last poll returned; `null` since the program has said itself how far it is.
-    private @Nullable PolledRecords polled;
+    private @Nullable PolledRecords lastPolled;
 
     private long commitAtNs;
-    private long countAtNs = System.nanoTime();
+    private long metricsUpdateAtNs = System.nanoTime();
     private boolean isClosed;
 
     Consumer(
             ConsumerConfig config,
-            RebalanceListener listener,
+            ConsumerRebalanceListener listener,
             ConnectionConfig connection,
-            Nodes nodes) {
+            NodeConnections nodes) {
         this.config = config;
         this.listener = listener;
         this.reader =
                 new Reader(
                         config.reader(),
-                        new RefusalPolicy(true, config.start()),
+                        new FetchErrorPolicy(true, config.autoOffsetReset()),
                         connection,
                         nodes);
         this.progress = reader::position;
         this.membership =
-                new Membership(config, connection.requestTimeout(), nodes, reader::wakeup);
+                new MembershipManager(config, connection.requestTimeout(), nodes, reader::wakeup);
         scheduleCommit(System.nanoTime());
     }
 
@@ -86,23 +86,23 @@ public final class Consumer implements AutoCloseable {
     ///
     /// @param timeout how long to wait for one; a second more while the cluster cannot be reached
     /// @return in offset order, one partition; empty if none came in time
-    /// @throws ClientException `NoStart`; `CorruptBatch` at a batch that is damaged: what was
-    ///   before it is returned first, nothing after it is committed, and the next poll tries it
-    ///   again; `Refused` if the group does not take this consumer, or a partition cannot be read:
-    ///   the next poll tries again
-    public List<FetchedRecord> poll(Duration timeout) {
+    /// @throws ClientException `NoOffsetForPartition`; `CorruptBatch` at a batch that is damaged:
+    ///   what was before it is returned first, nothing after it is committed, and the next poll
+    ///   tries it again; `Refused` if the group does not take this consumer, or a partition cannot
+    ///   be read: the next poll tries again
+    public List<ConsumerRecord> poll(Duration timeout) {
         long deadlineNs = System.nanoTime() + timeout.toNanos();
-        polled = null;
+        lastPolled = null;
         while (true) {
             var next = nextBatch(deadlineNs);
             if (next.isEmpty()) {
                 return List.of();
             }
-            var records = reader.records(next.get());
+            var records = reader.takeRecords(next.get());
             if (!records.isEmpty()) {
-                counts.read(next.get());
-                polled = new PolledRecords(records);
-                return polled;
+                stats.recordBatch(next.get());
+                lastPolled = new PolledRecords(records);
+                return lastPolled;
             }
         }
     }
@@ -113,12 +113,12 @@ public final class Consumer implements AutoCloseable {
     /// @return empty if none came in time
     /// @throws ClientException as [#poll]
     public Optional<FetchedBatch> pollBatch(Duration timeout) {
-        return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::whole);
+        return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::takeBatch);
     }
 
-    private FetchedBatch whole(FetchedBatch batch) {
-        counts.read(batch);
-        return reader.whole(batch);
+    private FetchedBatch takeBatch(FetchedBatch batch) {
+        stats.recordBatch(batch);
+        return reader.takeBatch(batch);
     }
 
     /// Has a handler process the records, many partitions at a time, until another thread calls
@@ -131,7 +131,7 @@ public final class Consumer implements AutoCloseable {
     /// @param concurrency most calls of the handler at a time
     /// @throws RuntimeException what the handler threw: nothing more is handled then, and the next
     ///   poll or run begins with the records that it failed at
-    /// @throws ClientException as [#poll] and [#commit]
+    /// @throws ClientException as [#poll] and [#commitSync]
     /// @throws IllegalStateException if the program is to commit by itself
     public void run(RecordHandler handler, int concurrency) {
         requireOpen();
@@ -139,31 +139,34 @@ public final class Consumer implements AutoCloseable {
             throw new IllegalStateException(
                     "a run commits by itself, so autoCommitInterval is needed");
         }
-        var lanes = new PartitionLanes(reader, handler, concurrency, config.rebalanceTimeout());
+        var lanes =
+                new PartitionDispatcher(reader, handler, concurrency, config.rebalanceTimeout());
         progress = lanes;
         try (lanes) {
-            while (lanes.tend()
-                    && !isWoken.getAndSet(false)
+            while (lanes.resumeDrainedLanes()
+                    && !isWakeupRequested.getAndSet(false)
                     && !Thread.currentThread().isInterrupted()) {
-                tryNext(System.nanoTime() + IDLE_NS).map(this::whole).ifPresent(lanes::add);
+                tryNextBatch(System.nanoTime() + IDLE_NS)
+                        .map(this::takeBatch)
+                        .ifPresent(lanes::add);
             }
         } finally {
             progress = reader::position;
-            commitByItself();
+            maybeAutoCommit();
         }
-        lanes.raise();
+        lanes.rethrowFailure();
     }
 
     /// Ends a run, or a poll that waits for records, or the next one that would. Any thread.
     public void wakeup() {
-        isWoken.set(true);
+        isWakeupRequested.set(true);
         reader.wakeup();
     }
 
     /// Commits what polls have returned so far.
     ///
     /// @throws ClientException as [#commitAsync()] fails
-    public void commit() {
+    public void commitSync() {
         await(commitAsync());
     }
 
@@ -171,7 +174,7 @@ public final class Consumer implements AutoCloseable {
     ///
     /// @param offsets of the next record to read
     /// @throws ClientException as [#commitAsync()] fails
-    public void commit(Map<TopicPartition, Long> offsets) {
+    public void commitSync(Map<TopicPartition, Long> offsets) {
         await(commitAsync(offsets));
     }
 
@@ -186,7 +189,7 @@ public final class Consumer implements AutoCloseable {
     ///   answered in time
     public CompletableFuture<Void> commitAsync() {
         requireOpen();
-        polled = null;
+        lastPolled = null;
         return membership.commit(positions(assigned.keySet()));
     }
 
@@ -196,14 +199,15 @@ public final class Consumer implements AutoCloseable {
     /// @return fails as [#commitAsync()]; if one partition is not assigned, nothing is committed
     public CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> offsets) {
         requireOpen();
-        polled = null;
-        var others = offsets.keySet().stream().filter(each -> !assigned.containsKey(each)).toList();
-        if (!others.isEmpty()) {
-            return CompletableFuture.failedFuture(JoinMessages.fenced(others));
+        lastPolled = null;
+        var unassigned =
+                offsets.keySet().stream().filter(each -> !assigned.containsKey(each)).toList();
+        if (!unassigned.isEmpty()) {
+            return CompletableFuture.failedFuture(GroupMemberMessages.fenced(unassigned));
         }
-        var named = new LinkedHashMap<GroupPartition, Long>();
-        offsets.forEach((partition, offset) -> named.put(group(partition), offset));
-        return membership.commit(named);
+        var groupOffsets = new LinkedHashMap<GroupTopicPartition, Long>();
+        offsets.forEach((partition, offset) -> groupOffsets.put(groupPartition(partition), offset));
+        return membership.commit(groupOffsets);
     }
 
     /// The partitions that this consumer reads now, the paused ones too.
@@ -213,9 +217,9 @@ public final class Consumer implements AutoCloseable {
 
     /// Goes on elsewhere in a partition; what the group has committed stays until the next commit.
     public void seek(TopicPartition partition, StartPosition position) {
-        var topicId = JoinMessages.topicId(group(partition));
-        polled = null;
-        unplaced.remove(partition);
+        var topicId = GroupMemberMessages.topicId(groupPartition(partition));
+        lastPolled = null;
+        withoutPosition.remove(partition);
         reader.assign(partition, position, topicId);
     }
 
@@ -232,12 +236,14 @@ public final class Consumer implements AutoCloseable {
     /// Offset of the next record that a poll returns; empty until a node has said what the start
     /// stands for.
     public OptionalLong position(TopicPartition partition) {
-        return unplaced.contains(partition) ? OptionalLong.empty() : reader.position(partition);
+        return withoutPosition.contains(partition)
+                ? OptionalLong.empty()
+                : reader.position(partition);
     }
 
     /// Records between position and high watermark; empty until both are known.
     public OptionalLong lag(TopicPartition partition) {
-        return unplaced.contains(partition) ? OptionalLong.empty() : reader.lag(partition);
+        return withoutPosition.contains(partition) ? OptionalLong.empty() : reader.lag(partition);
     }
 
     /// Damaged batches that were left out because [ConsumerConfig.Builder#skipCorrupt] says so. Any
@@ -246,8 +252,8 @@ public final class Consumer implements AutoCloseable {
         return reader.skippedBatches();
     }
 
-    ConsumerCounts counts() {
-        return counts;
+    ConsumerStats stats() {
+        return stats;
     }
 
     /// Waits for up to 30 s for what is still to be committed.
@@ -268,25 +274,25 @@ public final class Consumer implements AutoCloseable {
         if (isClosed) {
             return true;
         }
-        tell("onRevoked", assigned.keySet(), listener::onRevoked);
-        boolean isAutomatic = config.autoCommitInterval() != null;
-        var last = membership.commit(isAutomatic ? lastPositions() : Map.of());
+        notifyListener("onRevoked", assigned.keySet(), listener::onPartitionsRevoked);
+        boolean isAutoCommit = config.autoCommitInterval() != null;
+        var last = membership.commit(isAutoCommit ? finalPositions() : Map.of());
         isClosed = true;
         reader.close();
         boolean isCommitted =
                 last.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                         .handle((ignored, failure) -> failure == null)
                         .join();
-        membership.close(config.instanceId().isEmpty(), LEAVE_TIMEOUT);
+        membership.close(config.groupInstanceId().isEmpty(), LEAVE_TIMEOUT);
         return isCommitted;
     }
 
     private Optional<FetchedBatch> nextBatch(long deadlineNs) {
         requireOpen();
         while (true) {
-            var batch = tryNext(deadlineNs);
+            var batch = tryNextBatch(deadlineNs);
             if (batch.isPresent()
-                    || isWoken.getAndSet(false)
+                    || isWakeupRequested.getAndSet(false)
                     || System.nanoTime() - deadlineNs >= 0
                     || Thread.currentThread().isInterrupted()) {
                 return batch;
@@ -295,87 +301,95 @@ public final class Consumer implements AutoCloseable {
     }
 
     /// @return empty also if something else than a batch is to be looked at
-    private Optional<FetchedBatch> tryNext(long deadlineNs) {
+    private Optional<FetchedBatch> tryNextBatch(long deadlineNs) {
         if (membership.isChanged()) {
-            obey();
+            applyAssignmentChange();
         }
-        if (!unplaced.isEmpty()) {
-            throw new ClientException.NoStart(unplaced);
+        if (!withoutPosition.isEmpty()) {
+            throw new ClientException.NoOffsetForPartition(withoutPosition);
         }
         long nowNs = System.nanoTime();
         if (nowNs - commitAtNs >= 0) {
-            commitByItself();
+            maybeAutoCommit();
             scheduleCommit(nowNs);
         }
-        if (nowNs - countAtNs >= 0) {
-            count();
-            countAtNs = nowNs + COUNT_NS;
+        if (nowNs - metricsUpdateAtNs >= 0) {
+            updateMetrics();
+            metricsUpdateAtNs = nowNs + METRICS_INTERVAL_NS;
         }
-        long choreAtNs = commitAtNs - countAtNs < 0 ? commitAtNs : countAtNs;
-        return reader.nextBatch(choreAtNs - deadlineNs < 0 ? choreAtNs : deadlineNs);
+        long nextTaskAtNs = commitAtNs - metricsUpdateAtNs < 0 ? commitAtNs : metricsUpdateAtNs;
+        return reader.nextBatch(nextTaskAtNs - deadlineNs < 0 ? nextTaskAtNs : deadlineNs);
     }
 
-    private void count() {
+    private void updateMetrics() {
         long lag = 0;
         for (var partition : assigned.keySet()) {
             lag += reader.lag(partition).orElse(0);
         }
-        counts.lagRecords = lag;
-        counts.assignedPartitions = assigned.size();
+        stats.lagRecords = lag;
+        stats.assignedPartitions = assigned.size();
     }
 
     /// Does what the group says.
-    private void obey() {
-        var change = membership.take();
+    private void applyAssignmentChange() {
+        var change = membership.pollChange();
         if (!change.lost().isEmpty()) {
-            var names = names(change.lost());
-            counts.lostPartitions.add(names.size());
-            names.forEach(this::stop);
-            tell("onLost", names, listener::onLost);
+            var topicPartitions = topicPartitions(change.lost());
+            stats.lostPartitions.add(topicPartitions.size());
+            topicPartitions.forEach(this::stopPartition);
+            notifyListener("onLost", topicPartitions, listener::onPartitionsLost);
         }
         if (!change.revoked().isEmpty()) {
-            var names = names(change.revoked());
-            progress.settle(names);
-            tell("onRevoked", names, listener::onRevoked);
+            var topicPartitions = topicPartitions(change.revoked());
+            progress.drain(topicPartitions);
+            notifyListener("onRevoked", topicPartitions, listener::onPartitionsRevoked);
             if (config.autoCommitInterval() != null) {
-                logFailure(membership.commit(positions(names)));
+                logFailure(membership.commit(positions(topicPartitions)));
             }
-            names.forEach(this::stop);
-            membership.released();
+            topicPartitions.forEach(this::stopPartition);
+            membership.onPartitionsReleased();
         }
         if (!change.added().isEmpty()) {
             change.added()
                     .forEach(
                             (partition, committed) ->
-                                    begin(
+                                    startPartition(
                                             partition,
                                             committed,
-                                            change.younger().contains(partition)));
-            tell("onAssigned", names(change.added().keySet()), listener::onAssigned);
+                                            change.createdAfterSubscription().contains(partition)));
+            notifyListener(
+                    "onAssigned",
+                    topicPartitions(change.added().keySet()),
+                    listener::onPartitionsAssigned);
         }
-        var refusal = membership.refusal();
-        if (refusal != null) {
-            throw refusal;
+        var rejection = membership.rejection();
+        if (rejection != null) {
+            throw rejection;
         }
     }
 
-    /// @param isYounger than the group: nothing in it was ever there to be left out
-    private void begin(GroupPartition partition, OptionalLong committed, boolean isYounger) {
-        var name = name(partition);
-        assigned.put(name, partition);
-        var otherwise = isYounger ? StartPosition.EARLIEST : config.start();
-        var start = committed.isPresent() ? StartPosition.at(committed.getAsLong()) : otherwise;
+    /// @param isCreatedAfterSubscription than the group: nothing in it was ever there to be left
+    ///   out
+    private void startPartition(
+            GroupTopicPartition partition,
+            OptionalLong committed,
+            boolean isCreatedAfterSubscription) {
+        var topicPartition = topicPartition(partition);
+        assigned.put(topicPartition, partition);
+        var defaultStart =
+                isCreatedAfterSubscription ? StartPosition.EARLIEST : config.autoOffsetReset();
+        var start = committed.isPresent() ? StartPosition.at(committed.getAsLong()) : defaultStart;
         if (start == null) {
-            unplaced.add(name);
+            withoutPosition.add(topicPartition);
         } else {
-            reader.assign(name, start, JoinMessages.topicId(partition));
+            reader.assign(topicPartition, start, GroupMemberMessages.topicId(partition));
         }
     }
 
-    private void stop(TopicPartition partition) {
+    private void stopPartition(TopicPartition partition) {
         assigned.remove(partition);
-        unplaced.remove(partition);
-        progress.forget(partition);
+        withoutPosition.remove(partition);
+        progress.remove(partition);
         reader.unassign(partition);
     }
 
@@ -384,7 +398,7 @@ public final class Consumer implements AutoCloseable {
         commitAtNs = nowNs + (interval == null ? Long.MAX_VALUE / 2 : interval.toNanos());
     }
 
-    private void commitByItself() {
+    private void maybeAutoCommit() {
         if (config.autoCommitInterval() != null) {
             logFailure(membership.commit(positions(assigned.keySet())));
         }
@@ -397,35 +411,37 @@ public final class Consumer implements AutoCloseable {
                             LOG.warn(
                                     "group {}: what was read is not committed, and may be read"
                                             + " again: {}",
-                                    config.group(),
+                                    config.groupId(),
                                     failure.getMessage());
                             return null;
                         });
     }
 
     /// How far the program is.
-    private Map<GroupPartition, Long> positions(Collection<TopicPartition> partitions) {
-        var positions = new LinkedHashMap<GroupPartition, Long>();
+    private Map<GroupTopicPartition, Long> positions(Collection<TopicPartition> partitions) {
+        var positions = new LinkedHashMap<GroupTopicPartition, Long>();
         for (var partition : partitions) {
-            if (!unplaced.contains(partition)) {
-                progress.processed(partition)
-                        .ifPresent(offset -> positions.put(group(partition), offset));
+            if (!withoutPosition.contains(partition)) {
+                progress.processedOffset(partition)
+                        .ifPresent(offset -> positions.put(groupPartition(partition), offset));
             }
         }
         return positions;
     }
 
     /// How far the program got before it closed.
-    private Map<GroupPartition, Long> lastPositions() {
+    private Map<GroupTopicPartition, Long> finalPositions() {
         var positions = positions(assigned.keySet());
-        var left = polled;
-        if (left != null && assigned.containsKey(left.partition())) {
-            left.leftAt().ifPresent(offset -> positions.put(group(left.partition()), offset));
+        var records = lastPolled;
+        if (records != null && assigned.containsKey(records.partition())) {
+            records.interruptedOffset()
+                    .ifPresent(
+                            offset -> positions.put(groupPartition(records.partition()), offset));
         }
         return positions;
     }
 
-    private GroupPartition group(TopicPartition partition) {
+    private GroupTopicPartition groupPartition(TopicPartition partition) {
         var known = assigned.get(partition);
         if (known == null) {
             throw new IllegalArgumentException(partition + " is not assigned");
@@ -439,8 +455,8 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    private void tell(
-            String what,
+    private void notifyListener(
+            String callbackName,
             Set<TopicPartition> partitions,
             java.util.function.Consumer<Set<TopicPartition>> call) {
         if (partitions.isEmpty()) {
@@ -449,17 +465,21 @@ public final class Consumer implements AutoCloseable {
         try {
             call.accept(Set.copyOf(partitions));
         } catch (RuntimeException e) {
-            LOG.warn("group {}: {} of a rebalance listener threw", config.group(), what, e);
+            LOG.warn(
+                    "group {}: {} of a rebalance listener threw",
+                    config.groupId(),
+                    callbackName,
+                    e);
         }
     }
 
-    private static Set<TopicPartition> names(Collection<GroupPartition> partitions) {
-        var names = new HashSet<TopicPartition>();
-        partitions.forEach(partition -> names.add(name(partition)));
-        return names;
+    private static Set<TopicPartition> topicPartitions(Collection<GroupTopicPartition> partitions) {
+        var topicPartitions = new HashSet<TopicPartition>();
+        partitions.forEach(partition -> topicPartitions.add(topicPartition(partition)));
+        return topicPartitions;
     }
 
-    private static TopicPartition name(GroupPartition partition) {
+    private static TopicPartition topicPartition(GroupTopicPartition partition) {
         return new TopicPartition(partition.topic(), partition.partition());
     }
 

@@ -8,32 +8,32 @@ import java.util.List;
 
 /// How a member of a consumer group reads. Begin with [#of] or [#builder].
 ///
-/// @param group its name; members of one name share the partitions
+/// @param groupId its name; members of one name share the partitions
 /// @param topics names of topics to read
 /// @param topicPattern topics to read beside those, also ones to come: a regular expression in
 ///   RE2's syntax that a whole name must match; `null`: none
-/// @param start where to begin in partitions where the group has committed nothing, or whose
-///   committed offset is no longer there; `null`: the poll fails, and the program seeks
+/// @param autoOffsetReset where to begin in partitions where the group has committed nothing, or
+///   whose committed offset is no longer there; `null`: the poll fails, and the program seeks
 /// @param autoCommitInterval how often polls commit what earlier polls handed out; `null`: the
 ///   program commits
 /// @param assignor how it would have the partitions spread
 /// @param rack where it runs, for [Assignor#RACK] and to read from replicas there, as in
 ///   [ReaderConfig]; empty: unknown
-/// @param instanceId a name that is the same after a restart, unique in the group: its partitions
-///   wait for it for the session timeout; empty: they go to others at once
+/// @param groupInstanceId a name that is the same after a restart, unique in the group: its
+///   partitions wait for it for the session timeout; empty: they go to others at once
 /// @param rebalanceTimeout how long polls may stay away when partitions are to be let go; then the
 ///   member loses all it has
 /// @param clientId what people see in the group's description
 /// @param reader how it reads
 public record ConsumerConfig(
-        String group,
+        String groupId,
         List<String> topics,
         @Nullable String topicPattern,
-        @Nullable StartPosition start,
+        @Nullable StartPosition autoOffsetReset,
         @Nullable Duration autoCommitInterval,
         Assignor assignor,
         String rack,
-        String instanceId,
+        String groupInstanceId,
         Duration rebalanceTimeout,
         String clientId,
         ReaderConfig reader) {
@@ -42,13 +42,13 @@ public record ConsumerConfig(
     public ConsumerConfig {
         topics = List.copyOf(topics);
         reader = rack.isEmpty() ? reader : reader.withRack(rack);
-        if (group.isEmpty()) {
+        if (groupId.isEmpty()) {
             throw new IllegalArgumentException("a consumer needs the name of a group");
         }
         if (topics.isEmpty() && topicPattern == null) {
-            throw new IllegalArgumentException("group " + group + ": no topic and no pattern");
+            throw new IllegalArgumentException("group " + groupId + ": no topic and no pattern");
         }
-        if (start instanceof StartPosition.AtOffset) {
+        if (autoOffsetReset instanceof StartPosition.AtOffset) {
             throw new IllegalArgumentException(
                     "one offset is no start for several partitions; use seek");
         }
@@ -62,25 +62,25 @@ public record ConsumerConfig(
     }
 
     /// A consumer of these topics with the defaults of [Builder].
-    public static ConsumerConfig of(String group, String... topics) {
-        return builder(group).topics(topics).build();
+    public static ConsumerConfig of(String groupId, String... topics) {
+        return builder(groupId).topics(topics).build();
     }
 
     /// A consumer of a group whose topics are still to be named.
-    public static Builder builder(String group) {
-        return new Builder(group);
+    public static Builder builder(String groupId) {
+        return new Builder(groupId);
     }
 
     /// The settings of a consumer to be, each at its default.
     public static final class Builder {
 
-        private final String group;
+        private final String groupId;
         private List<String> topics = List.of();
         private @Nullable String topicPattern;
 
         // What was written before the group first read is there to be read; and a partition that is
         // added later loses nothing between its first record and its discovery.
-        private @Nullable StartPosition start = StartPosition.EARLIEST;
+        private @Nullable StartPosition autoOffsetReset = StartPosition.EARLIEST;
 
         // Bounds what is read twice after a crash, at the cost of one small message.
         private @Nullable Duration autoCommitInterval = Duration.ofSeconds(5);
@@ -89,7 +89,7 @@ public record ConsumerConfig(
         private Assignor assignor = Assignor.STICKY;
 
         private String rack = "";
-        private String instanceId = "";
+        private String groupInstanceId = "";
 
         // Longer than handling one batch takes nearly everywhere. A member that is slower than this
         // holds up only those who wait for its partitions.
@@ -99,8 +99,8 @@ public record ConsumerConfig(
         private ReaderConfig reader = ReaderConfig.DEFAULT;
         private boolean skipCorrupt;
 
-        private Builder(String group) {
-            this.group = group;
+        private Builder(String groupId) {
+            this.groupId = groupId;
         }
 
         /// Reads topics of these names.
@@ -118,14 +118,14 @@ public record ConsumerConfig(
 
         /// Begins there where the group has committed nothing; at the earliest offset by default,
         /// so that nothing is missed.
-        public Builder start(StartPosition position) {
-            start = position;
+        public Builder autoOffsetReset(StartPosition position) {
+            autoOffsetReset = position;
             return this;
         }
 
         /// Has polls fail where the group has committed nothing, until the program seeks.
-        public Builder noStart() {
-            start = null;
+        public Builder noAutoOffsetReset() {
+            autoOffsetReset = null;
             return this;
         }
 
@@ -143,8 +143,8 @@ public record ConsumerConfig(
 
         /// Asks for another way to spread partitions; [Assignor#STICKY] by default, which moves the
         /// fewest.
-        public Builder assignor(Assignor wanted) {
-            assignor = wanted;
+        public Builder assignor(Assignor preferred) {
+            assignor = preferred;
             return this;
         }
 
@@ -155,8 +155,8 @@ public record ConsumerConfig(
         }
 
         /// Makes it a static member: after a restart it finds its partitions as they were.
-        public Builder instanceId(String name) {
-            instanceId = name;
+        public Builder groupInstanceId(String name) {
+            groupInstanceId = name;
             return this;
         }
 
@@ -190,14 +190,14 @@ public record ConsumerConfig(
         /// @throws IllegalArgumentException if they contradict each other
         public ConsumerConfig build() {
             return new ConsumerConfig(
-                    group,
+                    groupId,
                     topics,
                     topicPattern,
-                    start,
+                    autoOffsetReset,
                     autoCommitInterval,
                     assignor,
                     rack,
-                    instanceId,
+                    groupInstanceId,
                     rebalanceTimeout,
                     clientId,
                     skipCorrupt ? reader.withSkipCorrupt(true) : reader);

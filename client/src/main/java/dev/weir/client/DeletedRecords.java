@@ -8,4 +8,6 @@ import org.jspecify.annotations.Nullable;
 /// @param logStartOffset the first offset that is left; 0 if nothing was deleted
 /// @param failure why nothing was deleted; null if all is done
 public record DeletedRecords(
-        TopicPartition partition, long logStartOffset, ClientException.@Nullable Refused failure) {}
+        TopicPartition partition,
+        long logStartOffset,
+        ClientException.@Nullable Rejected failure) {}

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 ///   words
 /// @param protocol of a classic group: how the members share, in their own words
 public record GroupDescription(
-        String group,
+        String groupId,
         GroupState state,
         int coordinator,
         Assignor assignor,
@@ -29,7 +29,7 @@ public record GroupDescription(
     /// One member.
     ///
     /// @param id chosen by the coordinator
-    /// @param instanceId what a static member calls itself; empty: it is none
+    /// @param groupInstanceId what a static member calls itself; empty: it is none
     /// @param clientId what the program calls itself; may be empty
     /// @param epoch of its newest assignment
     /// @param isConnected `false`: its stream is broken, and its partitions wait for it
@@ -39,7 +39,7 @@ public record GroupDescription(
     /// @param host where it calls from; empty: that is not known
     public record Member(
             String id,
-            String instanceId,
+            String groupInstanceId,
             String clientId,
             long epoch,
             boolean isConnected,

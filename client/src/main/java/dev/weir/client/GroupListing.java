@@ -3,7 +3,7 @@ package dev.weir.client;
 
 /// One line of a list of consumer groups.
 ///
-/// @param members how many there are, standing by included
+/// @param memberCount how many there are, standing by included
 /// @param isClassic whether the members share partitions out by themselves, as programs with
 ///   Kafka's classic group protocol do; else the cluster does
-public record GroupListing(String group, GroupState state, int members, boolean isClassic) {}
+public record GroupListing(String groupId, GroupState state, int memberCount, boolean isClassic) {}

@@ -5,14 +5,14 @@ import java.util.Map;
 
 /// A topic to create.
 ///
-/// @param partitions 0: the cluster's default
+/// @param numPartitions 0: the cluster's default
 /// @param replicationFactor 0: min(3, registered brokers)
 /// @param configs by key
 public record NewTopic(
-        String name, int partitions, int replicationFactor, Map<String, String> configs) {
+        String name, int numPartitions, int replicationFactor, Map<String, String> configs) {
 
     /// A topic with the cluster's defaults but for its number of partitions.
-    public static NewTopic of(String name, int partitions) {
-        return new NewTopic(name, partitions, 0, Map.of());
+    public static NewTopic of(String name, int numPartitions) {
+        return new NewTopic(name, numPartitions, 0, Map.of());
     }
 }

@@ -2,7 +2,7 @@
 package dev.weir.client;
 
 import dev.weir.client.net.ActivityInterceptor;
-import dev.weir.client.net.ClusterHeader;
+import dev.weir.client.net.ClusterIdHeader;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -26,20 +26,20 @@ final class NodeChannel extends ManagedChannel {
 
     private final String address;
     private final ManagedChannel channel;
-    private final HomeCluster home;
-    private final BiConsumer<String, String> onStranger;
+    private final ClusterIdVerifier verifier;
+    private final BiConsumer<String, String> onClusterMismatch;
     private final ActivityInterceptor connection = new ActivityInterceptor();
 
-    /// @param onStranger told the address and what was found there
+    /// @param onClusterMismatch told the address and what was found there
     NodeChannel(
             String address,
             ManagedChannel channel,
-            HomeCluster home,
-            BiConsumer<String, String> onStranger) {
+            ClusterIdVerifier verifier,
+            BiConsumer<String, String> onClusterMismatch) {
         this.address = address;
         this.channel = channel;
-        this.home = home;
-        this.onStranger = onStranger;
+        this.verifier = verifier;
+        this.onClusterMismatch = onClusterMismatch;
     }
 
     /// Returns whether any byte has arrived after `sinceNs`, a value of [System#nanoTime].
@@ -53,53 +53,53 @@ final class NodeChannel extends ManagedChannel {
                 connection.interceptCall(method, options, channel)) {
             @Override
             public void start(Listener<A> listener, Metadata headers) {
-                var id = home.id();
+                var id = verifier.clusterId();
                 if (id != null) {
-                    headers.put(ClusterHeader.KEY, id);
+                    headers.put(ClusterIdHeader.KEY, id);
                 }
-                super.start(new Answer<>(listener), headers);
+                super.start(new VerifyingListener<>(listener), headers);
             }
         };
     }
 
     /// What comes back of one call.
-    private final class Answer<A> extends SimpleForwardingClientCallListener<A> {
+    private final class VerifyingListener<A> extends SimpleForwardingClientCallListener<A> {
 
-        private boolean hasSpoken;
+        private boolean hasClusterId;
 
-        Answer(ClientCall.Listener<A> listener) {
+        VerifyingListener(ClientCall.Listener<A> listener) {
             super(listener);
         }
 
         @Override
         public void onHeaders(Metadata headers) {
-            hasSpoken = home.heard(address, headers);
+            hasClusterId = verifier.onResponseMetadata(address, headers);
             super.onHeaders(headers);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            boolean isSaidNow = home.heard(address, trailers);
+            boolean hasClusterIdInTrailers = verifier.onResponseMetadata(address, trailers);
             if (status.isOk()) {
                 super.onClose(status, trailers);
                 return;
             }
-            if (!hasSpoken && !isSaidNow) {
-                home.failed(address, status);
+            if (!hasClusterId && !hasClusterIdInTrailers) {
+                verifier.onCallFailed(address, status);
             }
-            var stranger = home.strangerAt(address, hasSpoken, status, trailers);
-            if (stranger == null) {
+            var mismatch = verifier.mismatchReason(address, hasClusterId, status, trailers);
+            if (mismatch == null) {
                 super.onClose(status, trailers);
                 return;
             }
-            if (home.id() == null) {
+            if (verifier.clusterId() == null) {
                 // The address that the program was given: to try on would hide the mistake.
-                super.onClose(status.withDescription(stranger), trailers);
+                super.onClose(status.withDescription(mismatch), trailers);
                 return;
             }
-            onStranger.accept(address, stranger);
+            onClusterMismatch.accept(address, mismatch);
             super.onClose(
-                    Status.UNAVAILABLE.withDescription(stranger).withCause(status.getCause()),
+                    Status.UNAVAILABLE.withDescription(mismatch).withCause(status.getCause()),
                     new Metadata());
         }
     }

@@ -33,10 +33,10 @@ public interface Partitioner {
     /// Each record of a topic to the next partition, whatever its key: evenest, at the price of
     /// smaller batches and of the order of keys.
     static Partitioner roundRobin() {
-        Map<String, AtomicInteger> turns = new ConcurrentHashMap<>();
+        Map<String, AtomicInteger> counters = new ConcurrentHashMap<>();
         return (record, partitionCount) ->
                 Math.floorMod(
-                        turns.computeIfAbsent(record.topic(), ignored -> new AtomicInteger())
+                        counters.computeIfAbsent(record.topic(), ignored -> new AtomicInteger())
                                 .getAndIncrement(),
                         partitionCount);
     }

@@ -10,15 +10,15 @@ import java.util.RandomAccess;
 
 /// The records of one poll, which notice when the program leaves its loop over them early: an
 /// exception, as a rule, and what comes after it was never looked at.
-final class PolledRecords extends AbstractList<FetchedRecord> implements RandomAccess {
+final class PolledRecords extends AbstractList<ConsumerRecord> implements RandomAccess {
 
-    private final List<FetchedRecord> records;
+    private final List<ConsumerRecord> records;
 
     /// Index of the record that a loop has in hand; -1: there is no loop, or it went to the end.
-    private int inHand = -1;
+    private int currentIndex = -1;
 
     /// @param records of one partition, at least one
-    PolledRecords(List<FetchedRecord> records) {
+    PolledRecords(List<ConsumerRecord> records) {
         this.records = records;
     }
 
@@ -27,14 +27,14 @@ final class PolledRecords extends AbstractList<FetchedRecord> implements RandomA
     }
 
     /// Offset of the record at which the last loop was left; empty if there is none.
-    OptionalLong leftAt() {
-        return inHand < 0
+    OptionalLong interruptedOffset() {
+        return currentIndex < 0
                 ? OptionalLong.empty()
-                : OptionalLong.of(records.get(inHand).record().offset());
+                : OptionalLong.of(records.get(currentIndex).record().offset());
     }
 
     @Override
-    public FetchedRecord get(int index) {
+    public ConsumerRecord get(int index) {
         return records.get(index);
     }
 
@@ -44,24 +44,24 @@ final class PolledRecords extends AbstractList<FetchedRecord> implements RandomA
     }
 
     @Override
-    public Iterator<FetchedRecord> iterator() {
+    public Iterator<ConsumerRecord> iterator() {
         return new Iterator<>() {
             private int next;
 
             @Override
             public boolean hasNext() {
                 if (next == records.size()) {
-                    inHand = -1;
+                    currentIndex = -1;
                 }
                 return next < records.size();
             }
 
             @Override
-            public FetchedRecord next() {
+            public ConsumerRecord next() {
                 if (next == records.size()) {
                     throw new NoSuchElementException();
                 }
-                inHand = next;
+                currentIndex = next;
                 return records.get(next++);
             }
         };

@@ -31,56 +31,65 @@ public final class Producer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Producer.class);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration GLANCE_TIMEOUT = Duration.ofSeconds(1);
-    private static final int IN_FLIGHT_MAX = 5;
+    private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
+    private static final int MAX_IN_FLIGHT = 5;
     // Without sequences only one request at a time keeps the order through a retry.
-    private static final int IN_FLIGHT_MAX_UNSEQUENCED = 1;
+    private static final int MAX_IN_FLIGHT_NON_IDEMPOTENT = 1;
 
     private final ProducerConfig config;
-    private final Calls calls;
+    private final RetryingRpcClient rpc;
 
     /// For questions that can do without an answer.
-    private final Calls glances;
+    private final RetryingRpcClient refreshRpc;
 
-    private final MemoryPool memory;
-    private final FlushGate flushes = new FlushGate();
-    private final ProducerWire wire;
-    private final SenderLoop loop;
+    private final BufferPool bufferPool;
+    private final FlushBarrier flushBarrier = new FlushBarrier();
+    private final GrpcProducerTransport transport;
+    private final SenderLoop sender;
     private final PartitionAccumulator.Settings batching;
-    private final Map<String, ProducerTopic> topics = new ConcurrentHashMap<>();
+    private final Map<String, ProducerTopicState> topics = new ConcurrentHashMap<>();
     private final ProducerConnections connections;
-    private final Runnable unfollowNodes;
-    private final Runnable unfollowClient;
+    private final Runnable removeReachableListener;
+    private final Runnable removeCloseListener;
     private volatile boolean isClosed;
 
     /// @param connections the producer's from here on
     Producer(ProducerConfig config, ConnectionConfig connection, ProducerConnections connections) {
         var nodes = connections.nodes();
         this.config = config;
-        this.calls = new Calls(nodes, atLeastOneMs(config.maxBlock()));
-        this.glances = new Calls(nodes, GLANCE_TIMEOUT);
-        this.memory = new MemoryPool(config.memoryBytes());
-        this.wire =
-                new ProducerWire(nodes, connection.requestTimeout(), config.acks(), new Topics());
+        this.rpc = new RetryingRpcClient(nodes, atLeastOneMs(config.maxBlock()));
+        this.refreshRpc = new RetryingRpcClient(nodes, REFRESH_TIMEOUT);
+        this.bufferPool = new BufferPool(config.bufferMemoryBytes());
+        this.transport =
+                new GrpcProducerTransport(
+                        nodes, connection.requestTimeout(), config.acks(), new TopicListener());
         this.batching =
                 new PartitionAccumulator.Settings(
                         config.compression(),
                         config.batchBytes(),
                         config.linger().toNanos(),
                         config.deliveryTimeout().toNanos());
-        boolean isAnswered = config.acks() != Acks.NONE;
+        boolean expectsResponse = config.acks() != Acks.NONE;
         var core =
                 new ProducerCore<SendCallback>(
                         new ProducerCore.Settings(
                                 config.idempotent(),
-                                isAnswered,
-                                config.idempotent() ? IN_FLIGHT_MAX : IN_FLIGHT_MAX_UNSEQUENCED,
+                                expectsResponse,
+                                config.idempotent() ? MAX_IN_FLIGHT : MAX_IN_FLIGHT_NON_IDEMPOTENT,
                                 connection.requestTimeout().toNanos(),
                                 ThreadLocalRandom.current().nextLong()));
         this.connections = connections;
-        this.loop = new SenderLoop(core, wire, memory, flushes, isAnswered, connections.thread());
-        this.unfollowNodes = wire.followReachability(loop);
-        this.unfollowClient = connections.client().whenClosing(() -> close(Duration.ZERO));
+        this.sender =
+                new SenderLoop(
+                        core,
+                        transport,
+                        bufferPool,
+                        flushBarrier,
+                        expectsResponse,
+                        connections.executor());
+        this.removeReachableListener = transport.watchReachability(sender);
+        this.removeCloseListener =
+                connections.client().addCloseListener(() -> close(Duration.ZERO));
     }
 
     /// Sends a record.
@@ -90,7 +99,7 @@ public final class Producer implements AutoCloseable {
     /// waits for the size limits of the topic and its leader.
     ///
     /// @return fails with a [ClientException]
-    /// @throws ClientException if the record was not taken: `MemoryExhausted`, `RecordTooLarge`,
+    /// @throws ClientException if the record was not taken: `BufferExhausted`, `RecordTooLarge`,
     ///   `Closed`, or why the topic or partition cannot be found
     public CompletableFuture<Receipt> send(ProducerRecord record) {
         var future = new ReceiptFuture();
@@ -105,8 +114,9 @@ public final class Producer implements AutoCloseable {
         if (isClosed) {
             throw new ClientException.Closed("the producer is closed");
         }
-        var stamp = record.timestampMs();
-        long timestampMs = stamp == null ? System.currentTimeMillis() : stamp;
+        var recordTimestampMs = record.timestampMs();
+        long timestampMs =
+                recordTimestampMs == null ? System.currentTimeMillis() : recordTimestampMs;
         var partition = partitionOf(record);
         while (!append(partition, record, timestampMs, callback)) {
             Thread.onSpinWait();
@@ -115,22 +125,23 @@ public final class Producer implements AutoCloseable {
         if (isClosed) {
             // Closed while this record was on its way in: the loop may have looked here for the
             // last time before.
-            loop.awaitEnd(CLOSE_TIMEOUT.toNanos());
-            loop.failLeft(partition, new ClientException.Closed("the producer is closed"));
+            sender.awaitTermination(CLOSE_TIMEOUT.toNanos());
+            sender.failRemaining(partition, new ClientException.Closed("the producer is closed"));
         }
     }
 
     /// Takes a record whose partition is gone, in a turn: nothing is waited for.
     ///
     /// @throws ClientException if it cannot be taken now
-    private boolean place(ProducerRecord record, long timestampMs, SendCallback callback) {
+    private boolean tryAppendDisplaced(
+            ProducerRecord record, long timestampMs, SendCallback callback) {
         var partition = topic(record.topic()).partitionOf(record);
         return partition != null && append(partition, record, timestampMs, callback);
     }
 
     /// @return `false`: the partition is retired
     private boolean append(
-            ProducerTopic.Partition partition,
+            ProducerTopicState.Partition partition,
             ProducerRecord record,
             long timestampMs,
             SendCallback callback) {
@@ -149,13 +160,13 @@ public final class Producer implements AutoCloseable {
                 isActivated = true;
             }
         } finally {
-            leave(partition);
+            unlock(partition);
         }
         if (!isAppended) {
             return appendWithMemory(partition, record, timestampMs, callback);
         }
         if (isActivated) {
-            loop.activate(partition);
+            sender.activate(partition);
         }
         return true;
     }
@@ -165,10 +176,10 @@ public final class Producer implements AutoCloseable {
     ///
     /// @return `false` if the timeout came first
     public boolean flush(Duration timeout) {
-        if (loop.isTurnThread()) {
+        if (sender.isSenderThread()) {
             throw new IllegalStateException("flush in a callback would wait for itself");
         }
-        return flushes.await(System.nanoTime() + timeout.toNanos(), loop::wake);
+        return flushBarrier.await(System.nanoTime() + timeout.toNanos(), sender::wake);
     }
 
     /// Takes no more records, waits for those sent before, and fails what is left with `Closed`.
@@ -176,15 +187,16 @@ public final class Producer implements AutoCloseable {
     /// @return `false` if something was left
     public boolean close(Duration timeout) {
         isClosed = true;
-        unfollowNodes.run();
-        unfollowClient.run();
+        removeReachableListener.run();
+        removeCloseListener.run();
         long deadlineNs = System.nanoTime() + timeout.toNanos();
-        boolean isFlushed = !loop.isTurnThread() && flushes.await(deadlineNs, loop::wake);
-        loop.close(
+        boolean isFlushed =
+                !sender.isSenderThread() && flushBarrier.await(deadlineNs, sender::wake);
+        sender.close(
                 new ClientException.Closed(
                         "the producer was closed before the record was acknowledged"));
-        loop.awaitEnd(CLOSE_TIMEOUT.toNanos());
-        if (loop.isTurnThread()) {
+        sender.awaitTermination(CLOSE_TIMEOUT.toNanos());
+        if (sender.isSenderThread()) {
             // In a callback: the connections end on this thread, which must not wait for them.
             var unused = Thread.ofVirtual().name("weir-producer-close").start(connections::close);
         } else {
@@ -203,16 +215,16 @@ public final class Producer implements AutoCloseable {
     /// The producer goes on trying; this is for whoever wonders meanwhile. Empty if nothing failed
     /// since their partitions' last answer, also while a node takes its time. Any thread.
     public Optional<ClientException> lastFailure() {
-        return Optional.ofNullable(loop.lastFailure());
+        return Optional.ofNullable(sender.lastFailure());
     }
 
     /// Memory of records without an answer, in bytes.
     long usedMemoryBytes() {
-        return memory.usedBytes();
+        return bufferPool.usedBytes();
     }
 
-    ProducerCounts counts() {
-        return loop.counts();
+    ProducerStats stats() {
+        return sender.stats();
     }
 
     /// The slow way: the batch needs memory, which is taken without the partition's lock if it has
@@ -220,20 +232,21 @@ public final class Producer implements AutoCloseable {
     ///
     /// @return `false`: the partition is retired
     private boolean appendWithMemory(
-            ProducerTopic.Partition partition,
+            ProducerTopicState.Partition partition,
             ProducerRecord record,
             long timestampMs,
             SendCallback callback) {
-        long aloneBytes =
-                RecordBatchBuilder.sizeBytesOfOne(record.key(), record.value(), record.headers());
-        if (aloneBytes > ProducerConfig.MAX_BATCH_BYTES) {
-            checkLargeRecord(partition, aloneBytes);
+        long singleBatchBytes =
+                RecordBatchBuilder.singleRecordBatchBytes(
+                        record.key(), record.value(), record.headers());
+        if (singleBatchBytes > ProducerConfig.MAX_BATCH_BYTES) {
+            checkLargeRecord(partition, singleBatchBytes);
         }
         long deadlineNs = System.nanoTime() + config.maxBlock().toNanos();
-        byte[] brought = null;
+        byte[] buffer = null;
         boolean isAppended = false;
         while (true) {
-            int wantedBytes;
+            int requiredBytes;
             partition.lock.lock();
             try {
                 if (partition.isRetired) {
@@ -249,29 +262,29 @@ public final class Producer implements AutoCloseable {
                 if (isAppended) {
                     break;
                 }
-                wantedBytes = partition.accumulator.memoryWanted((int) aloneBytes);
-                if (brought == null || brought.length < wantedBytes) {
-                    brought = exchange(brought, wantedBytes);
+                requiredBytes = partition.accumulator.requiredBufferBytes((int) singleBatchBytes);
+                if (buffer == null || buffer.length < requiredBytes) {
+                    buffer = reallocate(buffer, requiredBytes);
                 }
-                if (brought != null) {
-                    long epoch = flushes.enter();
+                if (buffer != null) {
+                    long epoch = flushBarrier.onBatchStarted();
                     var spare =
-                            partition.accumulator.offerMemory(
-                                    brought, (int) aloneBytes, System.nanoTime(), epoch);
+                            partition.accumulator.offerBuffer(
+                                    buffer, (int) singleBatchBytes, System.nanoTime(), epoch);
                     if (spare != null) {
-                        flushes.leave(epoch);
-                        memory.giveBack(spare);
+                        flushBarrier.onBatchCompleted(epoch);
+                        bufferPool.deallocate(spare);
                     }
-                    brought = null;
+                    buffer = null;
                     continue;
                 }
             } finally {
-                leave(partition);
+                unlock(partition);
             }
-            brought = waitForMemory(wantedBytes, deadlineNs);
+            buffer = waitForMemory(requiredBytes, deadlineNs);
         }
-        if (brought != null) {
-            memory.giveBack(brought);
+        if (buffer != null) {
+            bufferPool.deallocate(buffer);
         }
         if (isAppended) {
             activate(partition);
@@ -279,86 +292,87 @@ public final class Producer implements AutoCloseable {
         return isAppended;
     }
 
-    private void checkLargeRecord(ProducerTopic.Partition partition, long aloneBytes) {
+    private void checkLargeRecord(ProducerTopicState.Partition partition, long singleBatchBytes) {
         var limit = partition.sizeLimit;
-        if (aloneBytes > limit.bytes() && !loop.isTurnThread()) {
-            limit = RecordSizeLimit.fetch(calls, partition.id, config);
+        if (singleBatchBytes > limit.bytes() && !sender.isSenderThread()) {
+            limit = RecordSizeLimit.fetch(rpc, partition.id, config);
             partition.sizeLimit = limit;
         }
-        if (aloneBytes > limit.bytes()) {
-            throw new ClientException.RecordTooLarge(aloneBytes, limit.bytes(), limit.remedy());
+        if (singleBatchBytes > limit.bytes()) {
+            throw new ClientException.RecordTooLarge(
+                    singleBatchBytes, limit.bytes(), limit.remedy());
         }
     }
 
-    private byte @Nullable [] exchange(byte @Nullable [] brought, int wantedBytes) {
-        if (brought != null) {
-            memory.giveBack(brought);
+    private byte @Nullable [] reallocate(byte @Nullable [] buffer, int requiredBytes) {
+        if (buffer != null) {
+            bufferPool.deallocate(buffer);
         }
-        return memory.tryTake(wantedBytes);
+        return bufferPool.tryAllocate(requiredBytes);
     }
 
-    private byte[] waitForMemory(int wantedBytes, long deadlineNs) {
-        if (loop.isTurnThread()) {
-            throw new ClientException.MemoryExhausted(
+    private byte[] waitForMemory(int requiredBytes, long deadlineNs) {
+        if (sender.isSenderThread()) {
+            throw new ClientException.BufferExhausted(
                     "memory is full, and a callback cannot wait for it");
         }
-        loop.wake();
-        var memoryTaken = memory.take(wantedBytes, deadlineNs);
-        if (memoryTaken == null) {
-            var failure = loop.lastFailure();
-            throw new ClientException.MemoryExhausted(
+        sender.wake();
+        var buffer = bufferPool.allocate(requiredBytes, deadlineNs);
+        if (buffer == null) {
+            var failure = sender.lastFailure();
+            throw new ClientException.BufferExhausted(
                     "no "
-                            + wantedBytes
+                            + requiredBytes
                             + " bytes within "
                             + config.maxBlock().toMillis()
                             + " ms; "
-                            + memory.usedBytes()
+                            + bufferPool.usedBytes()
                             + " of "
-                            + config.memoryBytes()
+                            + config.bufferMemoryBytes()
                             + " bytes wait for answers"
-                            + SenderLoop.lastAttempt(failure),
+                            + SenderLoop.describeLastAttempt(failure),
                     failure);
         }
         if (isClosed) {
-            memory.giveBack(memoryTaken);
+            bufferPool.deallocate(buffer);
             throw new ClientException.Closed("the producer is closed");
         }
-        return memoryTaken;
+        return buffer;
     }
 
     /// Gives a partition's lock back, and has the turns come if they wanted it meanwhile.
-    private void leave(ProducerTopic.Partition partition) {
+    private void unlock(ProducerTopicState.Partition partition) {
         partition.lock.unlock();
-        if (partition.isMissed) {
-            partition.isMissed = false;
-            loop.wake();
+        if (partition.wasSkipped) {
+            partition.wasSkipped = false;
+            sender.wake();
         }
     }
 
-    private void activate(ProducerTopic.Partition partition) {
+    private void activate(ProducerTopicState.Partition partition) {
         partition.lock.lock();
         try {
             if (partition.isActive) {
                 if (partition.isAwaited) {
                     // A batch may have become full just now, which is sooner than the loop expects
                     // one.
-                    loop.wake();
+                    sender.wake();
                 }
                 return;
             }
             partition.isActive = true;
         } finally {
-            leave(partition);
+            unlock(partition);
         }
-        loop.activate(partition);
+        sender.activate(partition);
     }
 
-    private ProducerTopic.Partition partitionOf(ProducerRecord record) {
+    private ProducerTopicState.Partition partitionOf(ProducerRecord record) {
         var topic = topics.get(record.topic());
         if (topic == null || topic.partitionCount() == 0) {
             topic = describe(record.topic());
         } else if (topic.isStale.get()) {
-            lookAgain(topic, record.topic());
+            refreshPartitionCount(topic, record.topic());
         }
         var partition = topic.partitionOf(record);
         if (partition == null) {
@@ -366,10 +380,12 @@ public final class Producer implements AutoCloseable {
             partition = describe(record.topic()).partitionOf(record);
         }
         if (partition == null) {
-            var named = record.partition();
-            throw StatusMapping.unknownPartition(
+            var explicitPartition = record.partition();
+            throw GrpcErrorMapper.unknownPartition(
                     record.topic(),
-                    named == null ? "that the partitioner chose" : String.valueOf(named));
+                    explicitPartition == null
+                            ? "that the partitioner chose"
+                            : String.valueOf(explicitPartition));
         }
         return partition;
     }
@@ -377,49 +393,50 @@ public final class Producer implements AutoCloseable {
     /// After a silence in which no node could say that the topic has changed: else this record
     /// would be placed by an old number of partitions. Not while others wait for answers, which
     /// bring the news.
-    private void lookAgain(ProducerTopic topic, String name) {
-        boolean isQuiet = memory.usedBytes() == 0 && !loop.isTurnThread();
-        if (isQuiet && topic.isStale.compareAndSet(true, false)) {
+    private void refreshPartitionCount(ProducerTopicState topic, String name) {
+        boolean isIdle = bufferPool.usedBytes() == 0 && !sender.isSenderThread();
+        if (isIdle && topic.isStale.compareAndSet(true, false)) {
             try {
                 // Only for the number: who leads is said by who is asked for it when a node is
                 // back,
                 // and this answer may be older.
-                learn(
-                        Descriptions.partitions(
-                                glances.ask(any -> glances.describeTopic(any, name))));
+                updatePartitionCount(
+                        ProtoConverter.partitionCount(
+                                refreshRpc.query(
+                                        channel -> refreshRpc.describeTopic(channel, name))));
             } catch (ClientException e) {
                 LOG.debug("{} is taken to have the partitions that it had", name, e);
             }
         }
     }
 
-    private ProducerTopic describe(String name) {
-        if (loop.isTurnThread()) {
+    private ProducerTopicState describe(String name) {
+        if (sender.isSenderThread()) {
             throw new IllegalStateException("a callback cannot wait for a topic's metadata");
         }
-        var response = calls.ask(any -> calls.describeTopic(any, name));
+        var response = rpc.query(channel -> rpc.describeTopic(channel, name));
         if (response.getTopic().getPartitionsCount() == 0) {
-            throw StatusMapping.unknownPartition(name, "any");
+            throw GrpcErrorMapper.unknownPartition(name, "any");
         }
-        learn(Descriptions.partitions(response));
-        wire.postLeaders(loop, response);
+        updatePartitionCount(ProtoConverter.partitionCount(response));
+        transport.postLeaders(sender, response);
         return topic(name);
     }
 
-    private void learn(TopicPartitions topic) {
+    private void updatePartitionCount(TopicPartitions topic) {
         var name = topic.getTopic();
         int count = topic.getPartitions();
         if (topic(name).resize(count, topic.getMetadataOffset())) {
-            var cause = StatusMapping.gonePartitions(name, count);
-            loop.post((core, nowNs) -> core.onPartitions(name, count, cause, nowNs));
+            var cause = GrpcErrorMapper.removedPartitions(name, count);
+            sender.post((core, nowNs) -> core.onPartitions(name, count, cause, nowNs));
         }
     }
 
-    private ProducerTopic topic(String name) {
+    private ProducerTopicState topic(String name) {
         return topics.computeIfAbsent(
                 name,
                 ignored ->
-                        new ProducerTopic(
+                        new ProducerTopicState(
                                 name,
                                 batching,
                                 config.partitioner(),
@@ -431,11 +448,11 @@ public final class Producer implements AutoCloseable {
     }
 
     /// What is learnt of topics while records are sent.
-    private final class Topics implements ProducerWire.Listener {
+    private final class TopicListener implements GrpcProducerTransport.Listener {
 
         @Override
-        public void learned(TopicPartitions topic) {
-            learn(topic);
+        public void onPartitionCount(TopicPartitions topic) {
+            updatePartitionCount(topic);
         }
 
         @Override
@@ -445,27 +462,28 @@ public final class Producer implements AutoCloseable {
         }
 
         @Override
-        public void deaf() {
+        public void onNotificationsLost() {
             topics.values().forEach(topic -> topic.isStale.set(true));
         }
 
         @Override
-        public void move(ProducerEffect.Displaced<SendCallback> displaced) {
+        public void onDisplaced(ProducerEffect.Displaced<SendCallback> displaced) {
             var batch = displaced.batch();
             var name = displaced.partition().topic();
-            memory.forget(batch.memory());
+            bufferPool.discard(batch.buffer());
             var topic = topic(name);
-            var cause = StatusMapping.toException(displaced.cause());
-            new MovedRecords(batch, () -> flushes.leave(batch.flushEpoch()))
-                    .send(
+            var cause = GrpcErrorMapper.toException(displaced.cause());
+            new DisplacedBatchResender(
+                            batch, () -> flushBarrier.onBatchCompleted(batch.flushEpoch()))
+                    .resend(
                             name,
-                            !topic.isNamed(displaced.partition().partition()),
+                            !topic.isExplicitlyTargeted(displaced.partition().partition()),
                             cause,
-                            Producer.this::place);
+                            Producer.this::tryAppendDisplaced);
         }
 
         @Override
-        public boolean forget(String name) {
+        public boolean tryRemoveTopic(String name) {
             var topic = topics.get(name);
             if (topic == null) {
                 return true;

@@ -14,7 +14,7 @@ import java.time.Duration;
 /// @param linger how long a batch waits for more records
 /// @param batchBytes size at which a batch is sent without lingering, header included,
 ///   uncompressed; at most [#MAX_BATCH_BYTES]. A larger record gets a batch of its own.
-/// @param memoryBytes all buffers of records not yet answered
+/// @param bufferMemoryBytes all buffers of records not yet answered
 /// @param maxBlock how long sending may wait for memory or for a topic's metadata
 /// @param deliveryTimeout from sending to the answer, all retries included
 /// @param partitioner chooses partitions for records that name none
@@ -24,7 +24,7 @@ public record ProducerConfig(
         Compression compression,
         Duration linger,
         int batchBytes,
-        long memoryBytes,
+        long bufferMemoryBytes,
         Duration maxBlock,
         Duration deliveryTimeout,
         Partitioner partitioner) {
@@ -52,9 +52,9 @@ public record ProducerConfig(
             throw new IllegalArgumentException(
                     "batchBytes " + batchBytes + " is not in 1024.." + MAX_BATCH_BYTES);
         }
-        if (memoryBytes < MAX_BATCH_BYTES) {
+        if (bufferMemoryBytes < MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
-                    "memoryBytes " + memoryBytes + " < " + MAX_BATCH_BYTES);
+                    "memoryBytes " + bufferMemoryBytes + " < " + MAX_BATCH_BYTES);
         }
         if (idempotent && acks == Acks.NONE) {
             throw new IllegalArgumentException("acks=none is never idempotent");
@@ -75,7 +75,7 @@ public record ProducerConfig(
                 compression,
                 linger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 partitioner);
@@ -89,7 +89,7 @@ public record ProducerConfig(
                 compression,
                 linger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 partitioner);
@@ -103,7 +103,7 @@ public record ProducerConfig(
                 newCompression,
                 linger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 partitioner);
@@ -117,7 +117,7 @@ public record ProducerConfig(
                 compression,
                 newLinger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 partitioner);
@@ -131,21 +131,21 @@ public record ProducerConfig(
                 compression,
                 linger,
                 newBatchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 partitioner);
     }
 
     /// The same with another bound of memory.
-    public ProducerConfig withMemoryBytes(long newMemoryBytes) {
+    public ProducerConfig withBufferMemoryBytes(long newBufferMemoryBytes) {
         return new ProducerConfig(
                 acks,
                 idempotent,
                 compression,
                 linger,
                 batchBytes,
-                newMemoryBytes,
+                newBufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 partitioner);
@@ -159,7 +159,7 @@ public record ProducerConfig(
                 compression,
                 linger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 newMaxBlock,
                 deliveryTimeout,
                 partitioner);
@@ -173,7 +173,7 @@ public record ProducerConfig(
                 compression,
                 linger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 newDeliveryTimeout,
                 partitioner);
@@ -187,7 +187,7 @@ public record ProducerConfig(
                 compression,
                 linger,
                 batchBytes,
-                memoryBytes,
+                bufferMemoryBytes,
                 maxBlock,
                 deliveryTimeout,
                 newPartitioner);

@@ -11,22 +11,25 @@ import java.util.concurrent.ScheduledExecutorService;
 ///
 /// @param client the client's connections
 /// @param nodes the producer's, or the client's
-/// @param thread serves the producer's connections
+/// @param executor serves the producer's connections
 /// @param onClose gives back what is the producer's own; may wait for connections to end
 record ProducerConnections(
-        Nodes client, Nodes nodes, ScheduledExecutorService thread, Runnable onClose)
+        NodeConnections client,
+        NodeConnections nodes,
+        ScheduledExecutorService executor,
+        Runnable onClose)
         implements AutoCloseable {
 
-    private static final String THREAD = "weir-producer";
+    private static final String THREAD_NAME = "weir-producer";
 
     /// Connections of the producer's own.
-    static ProducerConnections own(ConnectionConfig config, Nodes client) {
-        var channels = new NettyChannels(config, THREAD);
-        var nodes = client.over(channels::open);
+    static ProducerConnections dedicated(ConnectionConfig config, NodeConnections client) {
+        var channels = new NettyChannelFactory(config, THREAD_NAME);
+        var nodes = client.withChannelFactory(channels::open);
         return new ProducerConnections(
                 client,
                 nodes,
-                channels.thread(),
+                channels.executor(),
                 () -> {
                     nodes.close();
                     channels.close();
@@ -34,11 +37,11 @@ record ProducerConnections(
     }
 
     /// The client's connections, which somebody else serves.
-    static ProducerConnections shared(Nodes client) {
-        var thread =
+    static ProducerConnections shared(NodeConnections client) {
+        var executor =
                 Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().name(THREAD).daemon(true).factory());
-        return new ProducerConnections(client, client, thread, thread::shutdown);
+                        Thread.ofPlatform().name(THREAD_NAME).daemon(true).factory());
+        return new ProducerConnections(client, client, executor, executor::shutdown);
     }
 
     @Override

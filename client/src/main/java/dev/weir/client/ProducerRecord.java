@@ -35,7 +35,7 @@ public record ProducerRecord(
     }
 
     /// The same record for one partition.
-    public ProducerRecord toPartition(int newPartition) {
+    public ProducerRecord withPartition(int newPartition) {
         return new ProducerRecord(topic, newPartition, key, value, headers, timestampMs);
     }
 }

@@ -32,29 +32,33 @@ import java.util.concurrent.TimeUnit;
 public final class Reader implements AutoCloseable {
 
     private final ReaderConfig config;
-    private final Nodes nodes;
-    private final Calls calls;
-    private final BlockingQueue<FetchCall.Event> events = new LinkedBlockingQueue<>();
-    private final Subscriptions subscriptions;
-    private final RecordDecoder decoder;
-    private ReadAssignment.@Nullable Push push;
+    private final NodeConnections nodes;
+    private final RetryingRpcClient rpc;
+    private final BlockingQueue<FetchStreamCall.Event> events = new LinkedBlockingQueue<>();
+    private final FetchSubscriptionManager subscriptions;
+    private final FetchedBatchDecoder decoder;
+    private PartitionFetchState.@Nullable CompletedFetch currentFetch;
 
     /// Partitions whose kept batches come next.
-    private final SequencedSet<ReadAssignment> resumed = new LinkedHashSet<>();
+    private final SequencedSet<PartitionFetchState> resumed = new LinkedHashSet<>();
 
     private boolean isClosed;
 
-    Reader(ReaderConfig config, RefusalPolicy refusals, ConnectionConfig connection, Nodes nodes) {
+    Reader(
+            ReaderConfig config,
+            FetchErrorPolicy errorPolicy,
+            ConnectionConfig connection,
+            NodeConnections nodes) {
         this.config = config;
-        this.decoder = new RecordDecoder(config);
+        this.decoder = new FetchedBatchDecoder(config);
         this.nodes = nodes;
-        this.calls = new Calls(nodes, connection.requestTimeout());
-        this.subscriptions = new Subscriptions(config, refusals, nodes, events);
+        this.rpc = new RetryingRpcClient(nodes, connection.requestTimeout());
+        this.subscriptions = new FetchSubscriptionManager(config, errorPolicy, nodes, events);
     }
 
     /// Begins to read a partition, or to read it anew from another position.
     public void assign(TopicPartition partition, StartPosition start) {
-        dropPush(partition);
+        dropCurrentFetch(partition);
         subscriptions.assign(partition, start);
     }
 
@@ -64,19 +68,19 @@ public final class Reader implements AutoCloseable {
     /// @param start in the partitions that there are
     /// @throws ClientException `Refused` if there is no such topic
     public void assign(String topic, StartPosition start) {
-        var described = calls.ask(any -> calls.describeTopic(any, topic));
-        subscriptions.assignAll(Descriptions.partitions(described), start);
+        var response = rpc.query(channel -> rpc.describeTopic(channel, topic));
+        subscriptions.assignAll(ProtoConverter.partitionCount(response), start);
     }
 
     /// The same as for any partition of that name, but for one of this very topic.
     void assign(TopicPartition partition, StartPosition start, ByteString topicId) {
-        dropPush(partition);
+        dropCurrentFetch(partition);
         subscriptions.assign(partition, start, topicId);
     }
 
     /// Stops reading a partition. Records of it that wait are dropped.
     public void unassign(TopicPartition partition) {
-        dropPush(partition);
+        dropCurrentFetch(partition);
         subscriptions.remove(partition);
     }
 
@@ -86,9 +90,9 @@ public final class Reader implements AutoCloseable {
     public void pause(TopicPartition partition) {
         var assignment = assignment(partition);
         assignment.setPaused(true);
-        if (push != null && push.assignment() == assignment) {
-            assignment.keep(push, true);
-            push = null;
+        if (currentFetch != null && currentFetch.assignment() == assignment) {
+            assignment.buffer(currentFetch, true);
+            currentFetch = null;
         }
     }
 
@@ -103,7 +107,7 @@ public final class Reader implements AutoCloseable {
 
     /// Ends a poll that waits for records, or the next one that would, without any. Any thread.
     public void wakeup() {
-        events.add(new FetchCall.Event.Wakeup());
+        events.add(new FetchStreamCall.Event.Wakeup());
     }
 
     /// The records of the next batch.
@@ -113,14 +117,14 @@ public final class Reader implements AutoCloseable {
     /// @throws ClientException `Refused` if a partition cannot be read on (its offset is out of
     ///   range, its topic is gone): it is no longer assigned then; `CorruptBatch` at a batch that
     ///   is damaged: reading stands before it, and the next poll tries it again
-    public List<FetchedRecord> poll(Duration timeout) {
+    public List<ConsumerRecord> poll(Duration timeout) {
         long deadlineNs = System.nanoTime() + timeout.toNanos();
         while (true) {
             var next = nextBatch(deadlineNs);
             if (next.isEmpty()) {
                 return List.of();
             }
-            var records = records(next.get());
+            var records = takeRecords(next.get());
             if (!records.isEmpty()) {
                 return records;
             }
@@ -133,7 +137,7 @@ public final class Reader implements AutoCloseable {
     /// @return empty if none came in time
     /// @throws ClientException as [#poll]
     public Optional<FetchedBatch> pollBatch(Duration timeout) {
-        return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::whole);
+        return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::takeBatch);
     }
 
     /// Damaged batches that were left out because [ReaderConfig#skipCorrupt] says so. Any thread.
@@ -141,52 +145,52 @@ public final class Reader implements AutoCloseable {
         return decoder.skippedBatches();
     }
 
-    RecordDecoder decoder() {
+    FetchedBatchDecoder decoder() {
         return decoder;
     }
 
     /// The program gets the batch that came last as it is.
-    FetchedBatch whole(FetchedBatch fetched) {
-        assignment(fetched.partition()).cursor.passed(fetched.batch().nextOffset());
+    FetchedBatch takeBatch(FetchedBatch fetched) {
+        assignment(fetched.partition()).cursor.advanceTo(fetched.batch().nextOffset());
         return fetched;
     }
 
     /// The program gets the records of the batch that came last. The position goes no further than
     /// they do.
-    List<FetchedRecord> records(FetchedBatch fetched) {
+    List<ConsumerRecord> takeRecords(FetchedBatch fetched) {
         var assignment = assignment(fetched.partition());
         boolean isRead = false;
         try {
             var decoded = decoder.decode(fetched);
-            assignment.cursor.passed(decoded.nextOffset());
-            var damage = decoded.damage();
-            if (damage != null && decoded.records().isEmpty()) {
-                throw damage;
+            assignment.cursor.advanceTo(decoded.nextOffset());
+            var corruption = decoded.corruption();
+            if (corruption != null && decoded.records().isEmpty()) {
+                throw corruption;
             }
-            isRead = damage == null;
+            isRead = corruption == null;
             return decoded.records();
         } finally {
             if (!isRead) {
-                drop(assignment);
+                resetSubscription(assignment);
             }
         }
     }
 
     /// The next batch, if there is one before a monotonic time. The position stays before it until
-    /// it is taken, by [#whole] or [#records].
+    /// it is taken, by [#takeBatch] or [#takeRecords].
     Optional<FetchedBatch> nextBatch(long deadlineNs) {
         if (isClosed) {
             throw new ClientException.Closed("the reader is closed");
         }
         while (true) {
-            var batch = nextOfPush();
+            var batch = nextBufferedBatch();
             if (batch != null) {
                 return Optional.of(batch);
             }
-            long tendAtNs = subscriptions.tend(System.nanoTime());
+            long nextTaskAtNs = subscriptions.runDueTasks(System.nanoTime());
             long nowNs = System.nanoTime();
-            long leftNs = Math.max(0, Math.min(deadlineNs - nowNs, tendAtNs - nowNs));
-            var event = await(Math.min(leftNs, SilentNodes.LOOK_NS));
+            long remainingNs = Math.max(0, Math.min(deadlineNs - nowNs, nextTaskAtNs - nowNs));
+            var event = await(Math.min(remainingNs, IdleNodeProber.CHECK_INTERVAL_NS));
             switch (event) {
                 case null -> {
                     if (System.nanoTime() - deadlineNs >= 0
@@ -194,15 +198,19 @@ public final class Reader implements AutoCloseable {
                         return Optional.empty();
                     }
                 }
-                case FetchCall.Event.Ended(FetchCall call, ClientException failure) -> {
-                    subscriptions.ended(call, failure);
-                    if (!StatusMapping.canRetry(failure)) {
+                case FetchStreamCall.Event.Ended(
+                                FetchStreamCall stream,
+                                ClientException failure) -> {
+                    subscriptions.onStreamEnded(stream, failure);
+                    if (!GrpcErrorMapper.isRetriable(failure)) {
                         throw failure;
                     }
                 }
-                case FetchCall.Event.Pushed(FetchCall call, FetchResponse response) ->
-                        onPushed(call, response);
-                case FetchCall.Event.Wakeup() -> {
+                case FetchStreamCall.Event.Received(
+                                FetchStreamCall stream,
+                                FetchResponse response) ->
+                        onResponse(stream, response);
+                case FetchStreamCall.Event.Wakeup() -> {
                     return Optional.empty();
                 }
             }
@@ -235,26 +243,26 @@ public final class Reader implements AutoCloseable {
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         var ends = new HashMap<TopicPartition, Long>();
         for (var partition : partitions) {
-            ends.put(partition, offsetOf(partition, StartPosition.LATEST));
+            ends.put(partition, offsetFor(partition, StartPosition.LATEST));
         }
         return Map.copyOf(ends);
     }
 
     /// The offset that a position stands for, asked now.
-    public long offsetOf(TopicPartition partition, StartPosition position) {
+    public long offsetFor(TopicPartition partition, StartPosition position) {
         var request =
                 ListOffsetsRequest.newBuilder()
-                        .setTopic(Descriptions.topicRef(partition.topic()))
+                        .setTopic(ProtoConverter.topicRef(partition.topic()))
                         .setPartition(partition.partition())
-                        .setPosition(Descriptions.start(position));
+                        .setPosition(ProtoConverter.startPosition(position));
         var assigned = subscriptions.find(partition);
         if (assigned != null && assigned.cursor.leaderEpoch() >= 0) {
             request.setLeaderEpoch(assigned.cursor.leaderEpoch());
         }
-        return calls.askLeader(
+        return rpc.queryLeader(
                         partition,
                         leader ->
-                                calls.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(leader))
+                                rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(leader))
                                         .listOffsets(request.build()))
                 .getOffset();
     }
@@ -264,11 +272,11 @@ public final class Reader implements AutoCloseable {
         isClosed = true;
         subscriptions.close();
         events.clear();
-        push = null;
+        currentFetch = null;
     }
 
-    private @Nullable FetchedBatch nextOfPush() {
-        for (var current = currentPush(); current != null; current = currentPush()) {
+    private @Nullable FetchedBatch nextBufferedBatch() {
+        for (var current = nextFetch(); current != null; current = nextFetch()) {
             var assignment = current.assignment();
             try {
                 var batch = current.batches().next();
@@ -279,7 +287,7 @@ public final class Reader implements AutoCloseable {
                     }
                     case SKIP -> {}
                     case CORRUPT ->
-                            onDamage(
+                            onCorruptBatch(
                                     assignment,
                                     new ClientException.CorruptBatch(
                                             assignment.partition,
@@ -289,7 +297,7 @@ public final class Reader implements AutoCloseable {
                                             null));
                 }
             } catch (RecordFormatException e) {
-                onDamage(
+                onCorruptBatch(
                         assignment,
                         new ClientException.CorruptBatch(
                                 assignment.partition,
@@ -304,102 +312,105 @@ public final class Reader implements AutoCloseable {
 
     /// The push whose next batch is due: the one in hand, or what was kept of a partition that is
     /// read again.
-    private ReadAssignment.@Nullable Push currentPush() {
-        while (push == null || !push.batches().hasNext()) {
-            if (push != null) {
-                push.giveBack();
-                push = null;
+    private PartitionFetchState.@Nullable CompletedFetch nextFetch() {
+        while (currentFetch == null || !currentFetch.batches().hasNext()) {
+            if (currentFetch != null) {
+                currentFetch.returnCredit();
+                currentFetch = null;
             }
             if (resumed.isEmpty()) {
                 return null;
             }
             var assignment = resumed.getFirst();
-            push = assignment.isPaused() ? null : assignment.takeKept();
-            if (push == null) {
+            currentFetch = assignment.isPaused() ? null : assignment.pollBuffered();
+            if (currentFetch == null) {
                 resumed.removeFirst();
             }
         }
-        return push;
+        return currentFetch;
     }
 
     /// A batch came damaged. What the way did to it is not there the second time.
-    private void onDamage(ReadAssignment assignment, ClientException.CorruptBatch damage) {
-        drop(assignment);
-        boolean isSecond = assignment.recordCorruptBatch(damage.offset());
-        if (!isSecond) {
+    private void onCorruptBatch(
+            PartitionFetchState assignment, ClientException.CorruptBatch corruption) {
+        resetSubscription(assignment);
+        boolean isRepeated = assignment.recordCorruptBatch(corruption.offset());
+        if (!isRepeated) {
             return;
         }
-        if (!decoder.skips(damage)) {
-            throw damage;
+        if (!decoder.trySkip(corruption)) {
+            throw corruption;
         }
-        damage.nextOffset().ifPresent(assignment.cursor::passed);
+        corruption.nextOffset().ifPresent(assignment.cursor::advanceTo);
     }
 
     /// The leader's own copy is damaged. It has ended the subscription.
-    private void onUnserved(ReadAssignment assignment, ClientException.CorruptBatch damage) {
-        subscriptions.again(assignment);
-        if (!decoder.skips(damage)) {
-            throw damage;
+    private void onLeaderCorruption(
+            PartitionFetchState assignment, ClientException.CorruptBatch corruption) {
+        subscriptions.scheduleRetry(assignment);
+        if (!decoder.trySkip(corruption)) {
+            throw corruption;
         }
-        damage.nextOffset().ifPresent(assignment.cursor::passed);
+        corruption.nextOffset().ifPresent(assignment.cursor::advanceTo);
     }
 
     /// Gives up a subscription that sent nonsense; the next poll subscribes again at the same
     /// position.
-    private void drop(ReadAssignment assignment) {
-        dropPush(assignment.partition);
-        assignment.dropKept();
+    private void resetSubscription(PartitionFetchState assignment) {
+        dropCurrentFetch(assignment.partition);
+        assignment.clearBuffered();
         assignment.sendUnsubscribe();
-        subscriptions.again(assignment);
+        subscriptions.scheduleRetry(assignment);
     }
 
-    private void dropPush(TopicPartition partition) {
-        if (push != null && push.assignment().partition.equals(partition)) {
-            push.giveBack();
-            push = null;
+    private void dropCurrentFetch(TopicPartition partition) {
+        if (currentFetch != null && currentFetch.assignment().partition.equals(partition)) {
+            currentFetch.returnCredit();
+            currentFetch = null;
         }
     }
 
-    private FetchCall.@Nullable Event await(long leftNs) {
+    private FetchStreamCall.@Nullable Event await(long remainingNs) {
         try {
-            return events.poll(leftNs, TimeUnit.NANOSECONDS);
+            return events.poll(remainingNs, TimeUnit.NANOSECONDS);
         } catch (InterruptedException ignored) {
             Thread.currentThread().interrupt();
             return null;
         }
     }
 
-    private void onPushed(FetchCall call, FetchResponse response) {
+    private void onResponse(FetchStreamCall stream, FetchResponse response) {
         if (response.hasTopicPartitions()) {
-            subscriptions.learned(response.getTopicPartitions());
+            subscriptions.onPartitionCount(response.getTopicPartitions());
             return;
         }
         var assignment = subscriptions.find(response.getSubscriptionId());
         if (assignment == null) {
             // Pushed before an unsubscription arrived: its bytes are free again.
-            call.consumed(response.getRecordBatches().size());
+            stream.onConsumed(response.getRecordBatches().size());
             return;
         }
-        if (response.hasError() && !StatusMapping.isOk(response.getError())) {
-            var failure = StatusMapping.toException(response.getError());
-            if (StatusMapping.isDamage(failure) && assignment.replica.address().isEmpty()) {
-                onUnserved(assignment, StatusMapping.damage(assignment.partition, failure));
-            } else if (StatusMapping.isUnknownTopic(failure)) {
+        if (response.hasError() && !GrpcErrorMapper.isOk(response.getError())) {
+            var failure = GrpcErrorMapper.toException(response.getError());
+            if (GrpcErrorMapper.isCorruptBatch(failure) && assignment.replica.address().isEmpty()) {
+                onLeaderCorruption(
+                        assignment, GrpcErrorMapper.toCorruptBatch(assignment.partition, failure));
+            } else if (GrpcErrorMapper.isUnknownTopic(failure)) {
                 // A leader may not know a new topic yet; whether it is there at all is said by who
                 // is asked for the leader next.
-                subscriptions.again(assignment);
+                subscriptions.scheduleRetry(assignment);
             } else {
-                subscriptions.refused(assignment, failure);
+                subscriptions.onFetchError(assignment, failure);
             }
             return;
         }
         if (response.hasPreferredReadReplica()) {
-            subscriptions.follow(assignment, response.getPreferredReadReplica());
+            subscriptions.switchToReplica(assignment, response.getPreferredReadReplica());
             return;
         }
-        assignment.succeeded();
-        nodes.waits().end(assignment);
-        assignment.cursor.onAnswer(
+        assignment.onSuccess();
+        nodes.pendingAttempts().end(assignment);
+        assignment.cursor.onResponse(
                 response.getHighWatermark(),
                 response.getLeaderEpoch(),
                 response.hasStartOffset()
@@ -409,20 +420,21 @@ public final class Reader implements AutoCloseable {
         if (sizeBytes > 0) {
             var batches = RecordBatches.in(ByteStrings.unwrap(response.getRecordBatches()));
             var next =
-                    new ReadAssignment.Push(assignment, call, batches.iterator(), sizeBytes, true);
+                    new PartitionFetchState.CompletedFetch(
+                            assignment, stream, batches.iterator(), sizeBytes, true);
             if (!assignment.isPaused()) {
-                push = next;
-            } else if (subscriptions.keptBytes() + sizeBytes > config.creditBytes()) {
+                currentFetch = next;
+            } else if (subscriptions.bufferedBytes() + sizeBytes > config.creditBytes()) {
                 // Many are paused: all together they may keep no more than a node may send.
-                next.giveBack();
-                subscriptions.moveOn(assignment);
-            } else if (assignment.keep(next, false) >= config.maxPushBytes()) {
-                subscriptions.halt(assignment);
+                next.returnCredit();
+                subscriptions.resubscribeNow(assignment);
+            } else if (assignment.buffer(next, false) >= config.maxPushBytes()) {
+                subscriptions.suspend(assignment);
             }
         }
     }
 
-    private ReadAssignment assignment(TopicPartition partition) {
+    private PartitionFetchState assignment(TopicPartition partition) {
         var assignment = subscriptions.find(partition);
         if (assignment == null) {
             throw new IllegalArgumentException(partition + " is not assigned");

@@ -11,5 +11,5 @@ public interface RecordHandler {
     /// Processes some records. They count as processed when this returns.
     ///
     /// @param records of one partition, in offset order, never empty
-    void handle(List<FetchedRecord> records);
+    void handle(List<ConsumerRecord> records);
 }

@@ -18,10 +18,11 @@ import java.util.concurrent.atomic.AtomicReference;
 ///
 /// A subscriber that asks for nothing is a program that does not poll: it keeps its partitions, and
 /// loses its place only if others wait for one for longer than `rebalanceTimeout`.
-public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, AutoCloseable {
+public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, AutoCloseable {
 
     private final Consumer consumer;
-    private final AtomicReference<@Nullable Delivery> delivery = new AtomicReference<>();
+    private final AtomicReference<@Nullable RecordSubscription> subscription =
+            new AtomicReference<>();
 
     /// @param consumer one that commits by itself, and that nobody else uses from now on
     public RecordPublisher(Consumer consumer) {
@@ -33,12 +34,12 @@ public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, Aut
     /// @param subscriber the only one: others are refused by `onError`. It is told `onError` with
     ///   what [Consumer#poll] throws, too, which ends the reading
     @Override
-    public void subscribe(Flow.Subscriber<? super FetchedRecord> subscriber) {
-        var mine = new Delivery(consumer, subscriber);
-        boolean isFirst = delivery.compareAndSet(null, mine);
-        subscriber.onSubscribe(mine);
+    public void subscribe(Flow.Subscriber<? super ConsumerRecord> subscriber) {
+        var created = new RecordSubscription(consumer, subscriber);
+        boolean isFirst = subscription.compareAndSet(null, created);
+        subscriber.onSubscribe(created);
         if (isFirst) {
-            Thread.ofVirtual().name("weir-publisher").start(mine::run);
+            Thread.ofVirtual().name("weir-publisher").start(created::run);
         } else {
             subscriber.onError(new IllegalStateException("a publisher has one subscriber"));
         }
@@ -48,12 +49,12 @@ public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, Aut
     /// must not call it: it cancels.
     @Override
     public void close() {
-        var running = delivery.get();
+        var running = subscription.get();
         if (running == null) {
             consumer.close();
             return;
         }
-        running.end(Flow.Subscriber::onComplete);
+        running.terminate(Flow.Subscriber::onComplete);
         try {
             running.ended.await();
         } catch (InterruptedException ignored) {
@@ -62,25 +63,25 @@ public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, Aut
     }
 
     /// The last signal that a subscriber gets, if it gets one.
-    private interface LastWord {
-        void tell(Flow.Subscriber<?> subscriber);
+    private interface TerminalSignal {
+        void sendTo(Flow.Subscriber<?> subscriber);
     }
 
     /// From the consumer to its subscriber. Its monitor guards what changes.
-    private static final class Delivery implements Flow.Subscription {
+    private static final class RecordSubscription implements Flow.Subscription {
         private static final Duration UNTIL_WOKEN = Duration.ofHours(1);
 
         private final Consumer consumer;
-        private final Flow.Subscriber<? super FetchedRecord> subscriber;
+        private final Flow.Subscriber<? super ConsumerRecord> subscriber;
         private final CountDownLatch ended = new CountDownLatch(1);
 
         /// Records that the subscriber still takes.
-        private long wanted;
+        private long demand;
 
         /// How the subscriber hears of the end; `null` before it.
-        private @Nullable LastWord lastWord;
+        private @Nullable TerminalSignal terminalSignal;
 
-        Delivery(Consumer consumer, Flow.Subscriber<? super FetchedRecord> subscriber) {
+        RecordSubscription(Consumer consumer, Flow.Subscriber<? super ConsumerRecord> subscriber) {
             this.consumer = consumer;
             this.subscriber = subscriber;
         }
@@ -89,25 +90,25 @@ public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, Aut
         public void request(long records) {
             if (records <= 0) {
                 var misuse = new IllegalArgumentException("request(" + records + ") is not > 0");
-                end(to -> to.onError(misuse));
+                terminate(target -> target.onError(misuse));
                 return;
             }
             synchronized (this) {
-                wanted = wanted + records < 0 ? Long.MAX_VALUE : wanted + records;
+                demand = demand + records < 0 ? Long.MAX_VALUE : demand + records;
                 notifyAll();
             }
         }
 
         @Override
         public void cancel() {
-            end(ignored -> {});
+            terminate(ignored -> {});
         }
 
         /// The first one who ends it has the last word.
-        void end(LastWord word) {
+        void terminate(TerminalSignal signal) {
             synchronized (this) {
-                if (lastWord == null) {
-                    lastWord = word;
+                if (terminalSignal == null) {
+                    terminalSignal = signal;
                 }
                 notifyAll();
             }
@@ -116,31 +117,31 @@ public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, Aut
 
         void run() {
             try (consumer) {
-                while (isWanted()) {
+                while (awaitDemand()) {
                     deliver(consumer.poll(UNTIL_WOKEN));
                 }
             } catch (RuntimeException | Error e) {
-                end(to -> to.onError(e));
+                terminate(target -> target.onError(e));
             }
             try {
-                lastWord().tell(subscriber);
+                terminalSignal().sendTo(subscriber);
             } finally {
                 ended.countDown();
             }
         }
 
-        private void deliver(List<FetchedRecord> records) {
-            int taken = 0;
+        private void deliver(List<ConsumerRecord> records) {
+            int delivered = 0;
             try {
-                while (taken < records.size() && isWanted()) {
-                    subscriber.onNext(records.get(taken));
-                    taken++;
-                    took();
+                while (delivered < records.size() && awaitDemand()) {
+                    subscriber.onNext(records.get(delivered));
+                    delivered++;
+                    decrementDemand();
                 }
             } finally {
-                if (taken < records.size()) {
+                if (delivered < records.size()) {
                     // What a poll returned counts as processed, and this is not.
-                    var next = records.get(taken);
+                    var next = records.get(delivered);
                     consumer.seek(next.partition(), StartPosition.at(next.offset()));
                 }
             }
@@ -149,23 +150,23 @@ public final class RecordPublisher implements Flow.Publisher<FetchedRecord>, Aut
         /// Waits until the subscriber takes a record.
         ///
         /// @return `false`: it takes no more
-        private synchronized boolean isWanted() {
+        private synchronized boolean awaitDemand() {
             try {
-                while (wanted == 0 && lastWord == null) {
+                while (demand == 0 && terminalSignal == null) {
                     wait();
                 }
             } catch (InterruptedException e) {
                 throw new IllegalStateException("nobody interrupts this thread", e);
             }
-            return lastWord == null;
+            return terminalSignal == null;
         }
 
-        private synchronized void took() {
-            wanted--;
+        private synchronized void decrementDemand() {
+            demand--;
         }
 
-        private synchronized LastWord lastWord() {
-            return Objects.requireNonNull(lastWord);
+        private synchronized TerminalSignal terminalSignal() {
+            return Objects.requireNonNull(terminalSignal);
         }
     }
 }

@@ -33,18 +33,20 @@ record RecordSizeLimit(int bytes, String remedy) {
     /// Blocks for up to the timeout of `calls`.
     ///
     /// @throws ClientException if the leader cannot be asked
-    static RecordSizeLimit fetch(Calls calls, TopicPartition partition, ProducerConfig config) {
-        return calls.askLeader(
+    static RecordSizeLimit fetch(
+            RetryingRpcClient rpc, TopicPartition partition, ProducerConfig config) {
+        return rpc.queryLeader(
                 partition,
                 leader ->
-                        ofTopic(calls, leader, partition.topic())
-                                .min(ofNode(calls, leader, config.compression()))
-                                .min(of(config.memoryBytes(), "the producer's memoryBytes")));
+                        ofTopic(rpc, leader, partition.topic())
+                                .min(ofNode(rpc, leader, config.compression()))
+                                .min(of(config.bufferMemoryBytes(), "the producer's memoryBytes")));
     }
 
-    private static RecordSizeLimit ofTopic(Calls calls, ManagedChannel leader, String topic) {
+    private static RecordSizeLimit ofTopic(
+            RetryingRpcClient rpc, ManagedChannel leader, String topic) {
         long bytes =
-                calls.describeTopic(leader, topic).getTopic().getConfigsList().stream()
+                rpc.describeTopic(leader, topic).getTopic().getConfigsList().stream()
                         .filter(entry -> entry.getName().equals(TOPIC_LIMIT))
                         .mapToLong(entry -> Long.parseLong(entry.getValue()))
                         .findFirst()
@@ -53,9 +55,9 @@ record RecordSizeLimit(int bytes, String remedy) {
     }
 
     private static RecordSizeLimit ofNode(
-            Calls calls, ManagedChannel leader, Compression compression) {
+            RetryingRpcClient rpc, ManagedChannel leader, Compression compression) {
         var limits =
-                calls.withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(leader))
+                rpc.withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(leader))
                         .getServerInfo(GetServerInfoRequest.getDefaultInstance())
                         .getLimits();
         long creditBytes = limits.getInitialProduceCreditBytes();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.client.core.Acknowledgement;
 import dev.weir.client.core.BatchFailure;
+import dev.weir.client.core.ProduceAck;
 import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
@@ -42,24 +42,24 @@ final class SenderLoop {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SenderLoop.class);
-    private static final long TICK_SOON_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long FAST_TICK_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final ProducerCore<SendCallback> core;
-    private final Wire wire;
-    private final MemoryPool memory;
-    private final FlushGate flushes;
-    private final boolean isAnswered;
-    private final ProducerCounts counts = new ProducerCounts();
+    private final Transport transport;
+    private final BufferPool bufferPool;
+    private final FlushBarrier flushBarrier;
+    private final boolean expectsResponse;
+    private final ProducerStats stats = new ProducerStats();
     private final Queue<Event> events = new ConcurrentLinkedQueue<>();
-    private final Queue<ProducerTopic.Partition> activated = new ConcurrentLinkedQueue<>();
-    private final Set<ProducerTopic.Partition> active = new LinkedHashSet<>();
+    private final Queue<ProducerTopicState.Partition> activated = new ConcurrentLinkedQueue<>();
+    private final Set<ProducerTopicState.Partition> active = new LinkedHashSet<>();
     private final CountDownLatch ended = new CountDownLatch(1);
-    private final ScheduledExecutorService turns;
-    private final AtomicBoolean isDue = new AtomicBoolean();
+    private final ScheduledExecutorService executor;
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile @Nullable RuntimeException lastFailure;
-    private volatile @Nullable ClientException closed;
-    private volatile @Nullable Thread turnThread;
+    private volatile @Nullable ClientException closeCause;
+    private volatile @Nullable Thread senderThread;
 
     // Of the turns.
     private boolean hasEnded;
@@ -68,42 +68,43 @@ final class SenderLoop {
     private long timerAtNs;
 
     /// Carries out the effects that need the network.
-    interface Wire {
-        /// Sends a batch. One that is not answered is to be reported to [SenderLoop#taken].
+    interface Transport {
+        /// Sends a batch. One that is not answered is to be reported to
+        /// [SenderLoop#onUnackedBatchReceived].
         void send(SenderLoop loop, ProducerEffect.Send<SendCallback> send);
 
         void openStream(SenderLoop loop, String node, long streamId);
 
         void endStream(long streamId);
 
-        void takeIdentity(SenderLoop loop, ProducerEffect.TakeIdentity<SendCallback> take);
+        void initProducerId(SenderLoop loop, ProducerEffect.InitProducerId<SendCallback> effect);
 
         void findLeaders(SenderLoop loop, String topic);
 
-        void suspect(String node);
+        void probeNode(String node);
 
         /// Sends records anew whose partition is gone, or tells their senders.
-        void move(ProducerEffect.Displaced<SendCallback> displaced);
+        void resendDisplaced(ProducerEffect.Displaced<SendCallback> displaced);
     }
 
-    /// @param turns where they run: one thread
+    /// @param executor where they run: one thread
     SenderLoop(
             ProducerCore<SendCallback> core,
-            Wire wire,
-            MemoryPool memory,
-            FlushGate flushes,
-            boolean isAnswered,
-            ScheduledExecutorService turns) {
+            Transport transport,
+            BufferPool bufferPool,
+            FlushBarrier flushBarrier,
+            boolean expectsResponse,
+            ScheduledExecutorService executor) {
         this.core = core;
-        this.wire = wire;
-        this.memory = memory;
-        this.flushes = flushes;
-        this.isAnswered = isAnswered;
-        this.turns = turns;
+        this.transport = transport;
+        this.bufferPool = bufferPool;
+        this.flushBarrier = flushBarrier;
+        this.expectsResponse = expectsResponse;
+        this.executor = executor;
     }
 
-    ProducerCounts counts() {
-        return counts;
+    ProducerStats stats() {
+        return stats;
     }
 
     /// Why records wait, as of a moment ago; `null`: nothing failed. Any thread.
@@ -117,12 +118,12 @@ final class SenderLoop {
     }
 
     /// Whether the calling thread is the one of the turns, which must not wait for the producer.
-    boolean isTurnThread() {
-        return Thread.currentThread().equals(turnThread);
+    boolean isSenderThread() {
+        return Thread.currentThread().equals(senderThread);
     }
 
     /// Says that a partition has its first record since the loop last saw it empty.
-    void activate(ProducerTopic.Partition partition) {
+    void activate(ProducerTopicState.Partition partition) {
         activated.add(partition);
         wake();
     }
@@ -134,9 +135,9 @@ final class SenderLoop {
 
     /// Has a turn come soon.
     void wake() {
-        if (isDue.compareAndSet(false, true)) {
+        if (isScheduled.compareAndSet(false, true)) {
             try {
-                turns.execute(this::run);
+                executor.execute(this::run);
             } catch (RejectedExecutionException ignored) {
                 // The thread ends after the last turn.
             }
@@ -145,13 +146,13 @@ final class SenderLoop {
 
     /// Fails everything that is left and ends the turns.
     void close(ClientException cause) {
-        closed = cause;
+        closeCause = cause;
         wake();
     }
 
-    boolean awaitEnd(long timeoutNs) {
+    boolean awaitTermination(long timeoutNs) {
         try {
-            return isTurnThread() || ended.await(timeoutNs, TimeUnit.NANOSECONDS);
+            return isSenderThread() || ended.await(timeoutNs, TimeUnit.NANOSECONDS);
         } catch (InterruptedException ignored) {
             Thread.currentThread().interrupt();
             return false;
@@ -159,29 +160,29 @@ final class SenderLoop {
     }
 
     private void run() {
-        isDue.set(false);
+        isScheduled.set(false);
         if (hasEnded) {
             return;
         }
-        turnThread = Thread.currentThread();
-        var cause = closed;
+        senderThread = Thread.currentThread();
+        var cause = closeCause;
         try {
             if (cause == null) {
                 long nowNs = System.nanoTime();
-                lookAgain(turn(nowNs), nowNs);
+                scheduleWakeup(runOnce(nowNs), nowNs);
                 return;
             }
         } catch (Throwable e) {
             // Nothing that can go wrong here is a state to go on from; the records must not hang.
             LOG.error("the producer stopped on a defect", e);
             cause = new ClientException.Closed("the producer stopped on a defect: " + e);
-            closed = cause;
+            closeCause = cause;
         }
-        end(cause);
+        terminate(cause);
     }
 
     /// Has a turn come at this time, unless one comes before: that one looks anew.
-    private void lookAgain(long atNs, long nowNs) {
+    private void scheduleWakeup(long atNs, long nowNs) {
         var pending = timer;
         if (pending != null) {
             if (atNs - timerAtNs >= 0) {
@@ -190,7 +191,7 @@ final class SenderLoop {
             pending.cancel(false);
         }
         timerAtNs = atNs;
-        timer = turns.schedule(this::onTimer, Math.max(0, atNs - nowNs), TimeUnit.NANOSECONDS);
+        timer = executor.schedule(this::onTimer, Math.max(0, atNs - nowNs), TimeUnit.NANOSECONDS);
     }
 
     private void onTimer() {
@@ -198,27 +199,27 @@ final class SenderLoop {
         run();
     }
 
-    private void end(ClientException cause) {
+    private void terminate(ClientException cause) {
         hasEnded = true;
         if (timer != null) {
             timer.cancel(false);
         }
         try {
-            failEverything(cause);
+            failAll(cause);
         } finally {
             ended.countDown();
         }
     }
 
     /// @return monotonic time at which to look again, if nothing happens before
-    private long turn(long nowNs) {
+    private long runOnce(long nowNs) {
         for (var event = events.poll(); event != null; event = events.poll()) {
             perform(event.on(core, nowNs));
         }
-        long tickNs = core.isWaiting() || memory.isShort() ? TICK_SOON_NS : TICK_NS;
+        long tickNs = core.isWaiting() || bufferPool.hasWaiters() ? FAST_TICK_NS : TICK_NS;
         if (nowNs - lastTickNs >= tickNs) {
             lastTickNs = nowNs;
-            memory.wakeWaiters();
+            bufferPool.wakeWaiters();
             perform(core.onTick(nowNs));
             lastFailure = core.lastFailure();
         }
@@ -226,9 +227,9 @@ final class SenderLoop {
             active.add(partition);
         }
         long wakeAtNs = nowNs + tickNs;
-        boolean isHurried = flushes.isFlushing() || memory.isShort();
+        boolean ignoreLinger = flushBarrier.isFlushing() || bufferPool.hasWaiters();
         for (var partition : List.copyOf(active)) {
-            long readyAtNs = takeBatches(partition, nowNs, isHurried);
+            long readyAtNs = drainBatches(partition, nowNs, ignoreLinger);
             if (readyAtNs != Long.MAX_VALUE && readyAtNs - wakeAtNs < 0) {
                 wakeAtNs = readyAtNs;
             }
@@ -238,26 +239,29 @@ final class SenderLoop {
 
     /// @return when the partition's next batch is ready; `Long.MAX_VALUE` if not before something
     ///   else happens
-    private long takeBatches(ProducerTopic.Partition partition, long nowNs, boolean isHurried) {
+    private long drainBatches(
+            ProducerTopicState.Partition partition, long nowNs, boolean ignoreLinger) {
         while (true) {
-            boolean hasRoom = core.hasRoom(partition.id);
-            var batch = partition.accumulator.pollFull(nowNs, !hasRoom);
+            boolean hasCapacity = core.hasCapacity(partition.id);
+            var batch = partition.accumulator.pollFull(nowNs, !hasCapacity);
             if (batch == null) {
-                if (!mayLook(partition)) {
+                if (!tryLock(partition)) {
                     return Long.MAX_VALUE;
                 }
                 try {
-                    partition.isAwaited = hasRoom;
+                    partition.isAwaited = hasCapacity;
                     batch = partition.accumulator.pollExpired(nowNs);
-                    if (batch == null && hasRoom) {
-                        batch = partition.accumulator.poll(nowNs, isHurried);
+                    if (batch == null && hasCapacity) {
+                        batch = partition.accumulator.poll(nowNs, ignoreLinger);
                     }
                     if (batch == null) {
                         if (partition.accumulator.isEmpty()) {
                             partition.isActive = false;
                             active.remove(partition);
                         }
-                        return hasRoom ? partition.accumulator.readyAtNs(nowNs) : Long.MAX_VALUE;
+                        return hasCapacity
+                                ? partition.accumulator.readyAtNs(nowNs)
+                                : Long.MAX_VALUE;
                     }
                 } finally {
                     partition.lock.unlock();
@@ -277,13 +281,13 @@ final class SenderLoop {
     /// Takes a partition's lock, but does not wait while a record is copied under it: the
     /// connections are served here too. Whoever copies wakes the turns afterwards. A partition that
     /// is never found free fills batches, and those need no lock.
-    private static boolean mayLook(ProducerTopic.Partition partition) {
+    private static boolean tryLock(ProducerTopicState.Partition partition) {
         if (partition.lock.tryLock()) {
             return true;
         }
-        partition.isMissed = true;
+        partition.wasSkipped = true;
         if (partition.lock.tryLock()) {
-            partition.isMissed = false;
+            partition.wasSkipped = false;
             return true;
         }
         return false;
@@ -292,16 +296,19 @@ final class SenderLoop {
     private void perform(List<ProducerEffect<SendCallback>> effects) {
         for (var effect : effects) {
             switch (effect) {
-                case ProducerEffect.Send<SendCallback> send -> wire.send(this, send);
+                case ProducerEffect.Send<SendCallback> send -> transport.send(this, send);
                 case ProducerEffect.OpenStream<SendCallback> open ->
-                        wire.openStream(this, open.node(), open.streamId());
-                case ProducerEffect.EndStream<SendCallback> end -> wire.endStream(end.streamId());
-                case ProducerEffect.TakeIdentity<SendCallback> take ->
-                        wire.takeIdentity(this, take);
+                        transport.openStream(this, open.node(), open.streamId());
+                case ProducerEffect.CloseStream<SendCallback> end ->
+                        transport.endStream(end.streamId());
+                case ProducerEffect.InitProducerId<SendCallback> take ->
+                        transport.initProducerId(this, take);
                 case ProducerEffect.FindLeaders<SendCallback> find ->
-                        wire.findLeaders(this, find.topic());
-                case ProducerEffect.Suspect<SendCallback> suspect -> wire.suspect(suspect.node());
-                case ProducerEffect.Displaced<SendCallback> displaced -> wire.move(displaced);
+                        transport.findLeaders(this, find.topic());
+                case ProducerEffect.ProbeNode<SendCallback> suspect ->
+                        transport.probeNode(suspect.node());
+                case ProducerEffect.Displaced<SendCallback> displaced ->
+                        transport.resendDisplaced(displaced);
                 case ProducerEffect.Delivered<SendCallback> done ->
                         deliver(done.partition(), done.batch(), done.acknowledgement());
                 case ProducerEffect.Failed<SendCallback> failed ->
@@ -312,17 +319,17 @@ final class SenderLoop {
 
     /// A node has a batch that it does not answer, or never will have it: whoever flushes need not
     /// wait for it. Any thread.
-    void taken(long flushEpoch) {
-        flushes.leave(flushEpoch);
+    void onUnackedBatchReceived(long flushEpoch) {
+        flushBarrier.onBatchCompleted(flushEpoch);
     }
 
     /// The bytes that a request had, for the core's credit.
-    void sent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
+    void onSent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         core.onSent(streamId, partition, batchBytes, requestBytes);
     }
 
     private void deliver(
-            TopicPartition id, ProducerBatch<SendCallback> batch, Acknowledgement acknowledgement) {
+            TopicPartition id, ProducerBatch<SendCallback> batch, ProduceAck acknowledgement) {
         var durability =
                 switch (acknowledgement.durability()) {
                     case 3 -> Durability.FSYNC;
@@ -334,7 +341,7 @@ final class SenderLoop {
                     acknowledgement.baseOffset() < 0
                             ? Receipt.NO_OFFSET
                             : acknowledgement.baseOffset() + i;
-            tell(
+            invokeCallback(
                     batch.callback(i),
                     new Receipt(
                             id.topic(),
@@ -347,26 +354,26 @@ final class SenderLoop {
                             acknowledgement.logAppendTimeMs()),
                     null);
         }
-        counts.delivered(batch);
-        if (isAnswered) {
-            flushes.leave(batch.flushEpoch());
-            memory.giveBack(batch.memory());
+        stats.recordDelivery(batch);
+        if (expectsResponse) {
+            flushBarrier.onBatchCompleted(batch.flushEpoch());
+            bufferPool.deallocate(batch.buffer());
         } else {
-            memory.forget(batch.memory());
+            bufferPool.discard(batch.buffer());
         }
     }
 
     private void fail(TopicPartition id, ProducerBatch<SendCallback> batch, BatchFailure failure) {
         var exception = toException(id, failure);
         for (int i = 0; i < batch.recordCount(); i++) {
-            tell(batch.callback(i), null, exception);
+            invokeCallback(batch.callback(i), null, exception);
         }
-        counts.failedRecords.add(batch.recordCount());
-        flushes.leave(batch.flushEpoch());
-        memory.forget(batch.memory());
+        stats.failedRecords.add(batch.recordCount());
+        flushBarrier.onBatchCompleted(batch.flushEpoch());
+        bufferPool.discard(batch.buffer());
     }
 
-    private static void tell(
+    private static void invokeCallback(
             SendCallback callback, @Nullable Receipt receipt, @Nullable ClientException failure) {
         try {
             callback.onCompletion(receipt, failure);
@@ -377,7 +384,8 @@ final class SenderLoop {
 
     private static ClientException toException(TopicPartition id, BatchFailure failure) {
         return switch (failure) {
-            case BatchFailure.Refused(RuntimeException cause) -> StatusMapping.toException(cause);
+            case BatchFailure.Rejected(RuntimeException cause) ->
+                    GrpcErrorMapper.toException(cause);
             case BatchFailure.TimedOut(boolean isOutcomeUnknown, RuntimeException last) ->
                     new ClientException.DeliveryTimeout(
                             id.topic()
@@ -385,10 +393,10 @@ final class SenderLoop {
                                     + id.partition()
                                     + ": not acknowledged within the delivery timeout"
                                     + (isOutcomeUnknown ? ", perhaps stored" : ", not sent")
-                                    + lastAttempt(last),
+                                    + describeLastAttempt(last),
                             isOutcomeUnknown,
                             last);
-            case BatchFailure.OutcomeUnknown(ClientException.Closed closed) -> closed;
+            case BatchFailure.OutcomeUnknown(ClientException.Closed closeCause) -> closeCause;
             case BatchFailure.OutcomeUnknown(RuntimeException cause) ->
                     new ClientException.OutcomeUnknown(
                             id.topic()
@@ -401,7 +409,7 @@ final class SenderLoop {
     }
 
     /// The end of a message: what the last attempt failed with, if it did.
-    static String lastAttempt(@Nullable RuntimeException failure) {
+    static String describeLastAttempt(@Nullable RuntimeException failure) {
         return switch (failure) {
             case null -> "";
             case ClientException known ->
@@ -410,17 +418,17 @@ final class SenderLoop {
         };
     }
 
-    private void failEverything(ClientException reason) {
+    private void failAll(ClientException reason) {
         perform(core.onClosed(reason));
         var partitions = new ArrayList<>(active);
         for (var partition = activated.poll(); partition != null; partition = activated.poll()) {
             partitions.add(partition);
         }
-        partitions.forEach(partition -> failLeft(partition, reason));
+        partitions.forEach(partition -> failRemaining(partition, reason));
     }
 
     /// Fails what is left in a partition after the last turn.
-    void failLeft(ProducerTopic.Partition partition, ClientException reason) {
+    void failRemaining(ProducerTopicState.Partition partition, ClientException reason) {
         while (true) {
             ProducerBatch<SendCallback> batch;
             partition.lock.lock();
@@ -432,7 +440,7 @@ final class SenderLoop {
             if (batch == null) {
                 return;
             }
-            fail(partition.id, batch, new BatchFailure.Refused(reason));
+            fail(partition.id, batch, new BatchFailure.Rejected(reason));
         }
     }
 }

@@ -32,45 +32,45 @@ public interface Serde<T> {
     Serde<Short> SHORT =
             of(
                     number -> ByteBuffer.allocate(Short.BYTES).putShort(number).array(),
-                    bytes -> sized(bytes, Short.BYTES).getShort());
+                    bytes -> wrapExactly(bytes, Short.BYTES).getShort());
 
     /// 4 bytes, most significant first.
     Serde<Integer> INTEGER =
             of(
                     number -> ByteBuffer.allocate(Integer.BYTES).putInt(number).array(),
-                    bytes -> sized(bytes, Integer.BYTES).getInt());
+                    bytes -> wrapExactly(bytes, Integer.BYTES).getInt());
 
     /// 8 bytes, most significant first.
     Serde<Long> LONG =
             of(
                     number -> ByteBuffer.allocate(Long.BYTES).putLong(number).array(),
-                    bytes -> sized(bytes, Long.BYTES).getLong());
+                    bytes -> wrapExactly(bytes, Long.BYTES).getLong());
 
     /// 8 bytes in the layout of IEEE 754, most significant first.
     Serde<Double> DOUBLE =
             of(
                     number -> ByteBuffer.allocate(Double.BYTES).putDouble(number).array(),
-                    bytes -> sized(bytes, Double.BYTES).getDouble());
+                    bytes -> wrapExactly(bytes, Double.BYTES).getDouble());
 
     /// The 36 characters that people write.
-    Serde<UUID> UUID = of(id -> STRING.toBytes(id.toString()), Serde::uuid);
+    Serde<UUID> UUID = of(id -> STRING.serialize(id.toString()), Serde::uuid);
 
-    byte[] toBytes(T value);
+    byte[] serialize(T value);
 
     /// @throws IllegalArgumentException if the bytes are no such value
-    T fromBytes(byte[] bytes);
+    T deserialize(byte[] bytes);
 
     /// Two functions. The second throws an [IllegalArgumentException] for bytes that mean nothing.
-    static <T> Serde<T> of(Function<T, byte[]> toBytes, Function<byte[], T> fromBytes) {
+    static <T> Serde<T> of(Function<T, byte[]> serializer, Function<byte[], T> deserializer) {
         return new Serde<>() {
             @Override
-            public byte[] toBytes(T value) {
-                return toBytes.apply(value);
+            public byte[] serialize(T value) {
+                return serializer.apply(value);
             }
 
             @Override
-            public T fromBytes(byte[] bytes) {
-                return fromBytes.apply(bytes);
+            public T deserialize(byte[] bytes) {
+                return deserializer.apply(bytes);
             }
         };
     }
@@ -91,10 +91,10 @@ public interface Serde<T> {
     }
 
     private static UUID uuid(byte[] bytes) {
-        return java.util.UUID.fromString(STRING.fromBytes(bytes));
+        return java.util.UUID.fromString(STRING.deserialize(bytes));
     }
 
-    private static ByteBuffer sized(byte[] bytes, int sizeBytes) {
+    private static ByteBuffer wrapExactly(byte[] bytes, int sizeBytes) {
         if (bytes.length != sizeBytes) {
             throw new IllegalArgumentException(
                     bytes.length + " bytes where a number has " + sizeBytes);

@@ -21,8 +21,8 @@ public record TypedTopic<K, V>(String name, Serde<K> keys, Serde<V> values) {
         return new ProducerRecord(
                 name,
                 null,
-                key == null ? null : keys.toBytes(key),
-                value == null ? null : values.toBytes(value),
+                key == null ? null : keys.serialize(key),
+                value == null ? null : values.serialize(value),
                 List.of(),
                 null);
     }
@@ -31,17 +31,17 @@ public record TypedTopic<K, V>(String name, Serde<K> keys, Serde<V> values) {
     ///
     /// @return `null`: it has none
     /// @throws IllegalArgumentException if the bytes are no such key
-    public @Nullable K key(FetchedRecord fetched) {
+    public @Nullable K key(ConsumerRecord fetched) {
         var bytes = fetched.record().keyBytes();
-        return bytes == null ? null : keys.fromBytes(bytes);
+        return bytes == null ? null : keys.deserialize(bytes);
     }
 
     /// The value of a record, read from its bytes at each call.
     ///
     /// @return `null`: it has none
     /// @throws IllegalArgumentException if the bytes are no such value
-    public @Nullable V value(FetchedRecord fetched) {
+    public @Nullable V value(ConsumerRecord fetched) {
         var bytes = fetched.record().valueBytes();
-        return bytes == null ? null : values.fromBytes(bytes);
+        return bytes == null ? null : values.deserialize(bytes);
     }
 }

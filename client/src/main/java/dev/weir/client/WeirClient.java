@@ -14,66 +14,69 @@ import java.util.function.Function;
 public final class WeirClient implements AutoCloseable {
 
     private final ConnectionConfig config;
-    private final Nodes nodes;
+    private final NodeConnections nodes;
     private final AutoCloseable transport;
-    private final Function<Nodes, ProducerConnections> forProducers;
+    private final Function<NodeConnections, ProducerConnections> producerConnections;
 
     WeirClient(
             ConnectionConfig config,
             Function<String, ManagedChannel> connect,
             AutoCloseable transport,
-            Function<Nodes, ProducerConnections> forProducers) {
+            Function<NodeConnections, ProducerConnections> producerConnections) {
         this.config = config;
-        this.nodes = new Nodes(config, connect, ReachProbe::isOutOfReach);
+        this.nodes = new NodeConnections(config, connect, ReachabilityProbe::isUnreachable);
         this.transport = transport;
-        this.forProducers = forProducers;
+        this.producerConnections = producerConnections;
     }
 
     /// A client over plaintext HTTP/2.
     public static WeirClient connect(ConnectionConfig config) {
-        var channels = new NettyChannels(config, "weir-client-io");
+        var channels = new NettyChannelFactory(config, "weir-client-io");
         return new WeirClient(
-                config, channels::open, channels, nodes -> ProducerConnections.own(config, nodes));
+                config,
+                channels::open,
+                channels,
+                nodes -> ProducerConnections.dedicated(config, nodes));
     }
 
     /// A client over connections that the program makes itself: with its own credentials, or within
     /// a process.
     ///
     /// @param connect opens a channel to an address, once each; the client closes it
-    public static WeirClient over(
+    public static WeirClient withChannelFactory(
             ConnectionConfig config, Function<String, ManagedChannel> connect) {
         return new WeirClient(config, connect, () -> {}, ProducerConnections::shared);
     }
 
     /// A client for addresses `HOST:PORT[,HOST:PORT..]`.
-    public static WeirClient connect(String bootstrap) {
-        return connect(ConnectionConfig.of(bootstrap));
+    public static WeirClient connect(String bootstrapServers) {
+        return connect(ConnectionConfig.of(bootstrapServers));
     }
 
     /// A new producer, with a thread and connections of its own.
     public Producer producer(ProducerConfig producerConfig) {
-        return new Producer(producerConfig, config, forProducers.apply(nodes));
+        return new Producer(producerConfig, config, producerConnections.apply(nodes));
     }
 
     /// A new reader, which reads nothing yet.
     public Reader reader(ReaderConfig readerConfig) {
-        return new Reader(readerConfig, RefusalPolicy.GIVE_UP, config, nodes);
+        return new Reader(readerConfig, FetchErrorPolicy.UNASSIGN, config, nodes);
     }
 
     /// A new member of a consumer group, which begins to join. Has a thread of its own, which keeps
     /// its place in the group.
     public Consumer consumer(ConsumerConfig consumerConfig) {
-        return consumer(consumerConfig, new RebalanceListener() {});
+        return consumer(consumerConfig, new ConsumerRebalanceListener() {});
     }
 
     /// The same, with somebody who is told which partitions come and go.
-    public Consumer consumer(ConsumerConfig consumerConfig, RebalanceListener listener) {
+    public Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener) {
         return new Consumer(consumerConfig, listener, config, nodes);
     }
 
     /// A new writer of copies, for batches that have their offsets already.
-    public LogWriter logWriter() {
-        return new LogWriter(nodes, config);
+    public OffsetPreservingWriter offsetPreservingWriter() {
+        return new OffsetPreservingWriter(nodes, config);
     }
 
     /// Administration. Needs no closing.
@@ -85,7 +88,7 @@ public final class WeirClient implements AutoCloseable {
     /// while it goes on trying. For whoever wonders; empty while all goes well. A producer has its
     /// own, [Producer#lastFailure].
     public Optional<ClientException> lastFailure() {
-        return nodes.waits().any();
+        return nodes.pendingAttempts().anyFailure();
     }
 
     /// Closes all connections. Calls under way fail.

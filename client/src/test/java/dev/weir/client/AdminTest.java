@@ -83,12 +83,12 @@ class AdminTest {
     }
 
     @Test
-    void findsANodeThatAnswers() {
+    void skipsUnreachableBootstrapAddress() {
         assertThat(admin.serverInfo().clusterId()).isEqualTo("fake");
     }
 
     @Test
-    void aTopicIsCreatedAndDescribedInTypes() {
+    void createTopicReturnsTypedDescription() {
         var topic =
                 admin.createTopic(
                         new NewTopic("t", 1, 0, Map.of("segment.bytes", "1048576")), false);
@@ -106,24 +106,24 @@ class AdminTest {
     }
 
     @Test
-    void aChangeIsNotSentAgainWhenItMayHaveBeenMade() {
+    void doesNotRetryMutationWithUnknownOutcome() {
         assertThatThrownBy(() -> admin.createTopic(NewTopic.of("cut", 1), false))
                 .isInstanceOf(ClientException.Unreachable.class);
         assertThat(createCalls).hasValue(1);
     }
 
     @Test
-    void aChangeIsSentAgainWhenTheServerSaysThatItWasNotMade() {
+    void retriesMutationThatWasNotApplied() {
         admin.createTopic(NewTopic.of("no-controller", 1), false);
 
         assertThat(createCalls).hasValue(3);
     }
 
     @Test
-    void aRefusalKeepsCodeReasonAndMetadata() {
+    void rejectionCarriesCodeReasonAndMetadata() {
         assertThatThrownBy(() -> admin.createTopic(NewTopic.of("exists", 1), false))
                 .isInstanceOfSatisfying(
-                        ClientException.Refused.class,
+                        ClientException.Rejected.class,
                         e -> {
                             assertThat(e.code()).isEqualTo(Status.Code.ALREADY_EXISTS);
                             assertThat(e.reason()).isEqualTo("TOPIC_EXISTS");
@@ -133,7 +133,7 @@ class AdminTest {
     }
 
     @Test
-    void aQuestionIsAskedAgainUntilItIsAnswered() {
+    void retriesQueryUntilItSucceeds() {
         var quorum = admin.describeQuorum();
 
         assertThat(quorumCalls).hasValue(3);
@@ -143,14 +143,14 @@ class AdminTest {
     }
 
     @Test
-    void warningsOfAChangeAreHandedOn() {
+    void alterTopicReturnsWarnings() {
         var altered = admin.alterTopic("t", new TopicChange(4, Map.of(), List.of()), false);
 
         assertThat(altered.warnings()).containsExactly("keys move");
     }
 
     @Test
-    void aWatchGoesOnWhereItWasCut() {
+    void watchResumesAfterDisconnect() {
         try (var watch = admin.watchMetadata(OptionalLong.empty())) {
             for (int offset = 1; offset <= 6; offset++) {
                 assertThat(watch.next(Duration.ofSeconds(10)).orElseThrow().getMetadataOffset())
@@ -161,7 +161,7 @@ class AdminTest {
         }
     }
 
-    private static RuntimeException refusal(Status.Code code, String reason, long retryDelayMs) {
+    private static RuntimeException rejection(Status.Code code, String reason, long retryDelayMs) {
         return StatusProto.toStatusRuntimeException(FakeNode.status(code, reason, retryDelayMs));
     }
 
@@ -169,18 +169,18 @@ class AdminTest {
 
         @Override
         public void createTopic(
-                CreateTopicRequest request, StreamObserver<CreateTopicResponse> answer) {
+                CreateTopicRequest request, StreamObserver<CreateTopicResponse> observer) {
             int call = createCalls.incrementAndGet();
             if (request.getName().equals("no-controller") && call < 3) {
-                answer.onError(refusal(Status.Code.UNAVAILABLE, "NO_CONTROLLER", 5));
+                observer.onError(rejection(Status.Code.UNAVAILABLE, "NO_CONTROLLER", 5));
                 return;
             }
             switch (request.getName()) {
-                case "cut" -> answer.onError(Status.UNAVAILABLE.asRuntimeException());
+                case "cut" -> observer.onError(Status.UNAVAILABLE.asRuntimeException());
                 case "exists" ->
-                        answer.onError(refusal(Status.Code.ALREADY_EXISTS, "TOPIC_EXISTS", 0));
+                        observer.onError(rejection(Status.Code.ALREADY_EXISTS, "TOPIC_EXISTS", 0));
                 default -> {
-                    answer.onNext(
+                    observer.onNext(
                             CreateTopicResponse.newBuilder()
                                     .setMetadataOffset(12)
                                     .setTopic(
@@ -203,16 +203,16 @@ class AdminTest {
                                                                                     .CONFIG_SOURCE_TOPIC)
                                                                     .setDynamic(true)))
                                     .build());
-                    answer.onCompleted();
+                    observer.onCompleted();
                 }
             }
         }
 
         @Override
         public void alterTopic(
-                AlterTopicRequest request, StreamObserver<AlterTopicResponse> answer) {
-            answer.onNext(AlterTopicResponse.newBuilder().addWarnings("keys move").build());
-            answer.onCompleted();
+                AlterTopicRequest request, StreamObserver<AlterTopicResponse> observer) {
+            observer.onNext(AlterTopicResponse.newBuilder().addWarnings("keys move").build());
+            observer.onCompleted();
         }
     }
 
@@ -220,19 +220,19 @@ class AdminTest {
 
         @Override
         public void getServerInfo(
-                GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> answer) {
-            answer.onNext(GetServerInfoResponse.newBuilder().setClusterId("fake").build());
-            answer.onCompleted();
+                GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> observer) {
+            observer.onNext(GetServerInfoResponse.newBuilder().setClusterId("fake").build());
+            observer.onCompleted();
         }
 
         @Override
         public void describeQuorum(
-                DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> answer) {
+                DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> observer) {
             if (quorumCalls.incrementAndGet() < 3) {
-                answer.onError(refusal(Status.Code.UNAVAILABLE, "NODE_NOT_READY", 1));
+                observer.onError(rejection(Status.Code.UNAVAILABLE, "NODE_NOT_READY", 1));
                 return;
             }
-            answer.onNext(
+            observer.onNext(
                     DescribeQuorumResponse.newBuilder()
                             .addVoters(
                                     QuorumVoter.newBuilder()
@@ -240,20 +240,21 @@ class AdminTest {
                                             .setPeerId("p1")
                                             .setAddress("h:1"))
                             .build());
-            answer.onCompleted();
+            observer.onCompleted();
         }
 
         @Override
         public void watchMetadata(
-                WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> answer) {
+                WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> observer) {
             boolean isFirst = watches.incrementAndGet() == 1;
             for (long offset = request.getAfterOffset() + 1;
                     offset <= (isFirst ? 3 : 6);
                     offset++) {
-                answer.onNext(WatchMetadataResponse.newBuilder().setMetadataOffset(offset).build());
+                observer.onNext(
+                        WatchMetadataResponse.newBuilder().setMetadataOffset(offset).build());
             }
             if (isFirst) {
-                answer.onError(Status.UNAVAILABLE.asRuntimeException());
+                observer.onError(Status.UNAVAILABLE.asRuntimeException());
             }
         }
     }

@@ -21,8 +21,8 @@ class ClientMetricsTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
-    void metersShowWhatWasSentAndRead() throws Exception {
-        try (var node = new FakeNode(new FakeGroup(0));
+    void metersReportProducedAndConsumedRecords() throws Exception {
+        try (var node = new FakeNode(new FakeGroupCoordinator(0));
                 var client = WeirClient.connect(node.address());
                 var producer = client.producer(ProducerConfig.DEFAULT);
                 var consumer = client.consumer(ConsumerConfig.of("g", "t"))) {

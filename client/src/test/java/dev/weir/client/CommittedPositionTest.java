@@ -26,7 +26,7 @@ class CommittedPositionTest {
     private static final Duration LONG = Duration.ofSeconds(20);
     private static final TopicPartition P0 = new TopicPartition("t", 0);
 
-    private final FakeGroup group = new FakeGroup(0);
+    private final FakeGroupCoordinator group = new FakeGroupCoordinator(0);
     private FakeNode node;
     private WeirClient client;
 
@@ -35,10 +35,10 @@ class CommittedPositionTest {
         node = new FakeNode(group);
         node.createTopic("t", 1);
         client = WeirClient.connect(node.address());
-        append(sound());
-        append(sound());
-        append(DamagedBatches.withRecords(10, 5));
-        append(sound());
+        append(validBatch());
+        append(validBatch());
+        append(CorruptBatchFixtures.withRecords(10, 5));
+        append(validBatch());
     }
 
     @AfterEach
@@ -48,7 +48,7 @@ class CommittedPositionTest {
     }
 
     @Test
-    void aDamagedBatchStopsTheGroupAtEveryPollAndNothingIsCommittedPastIt() {
+    void corruptBatchFailsEveryPollAndBlocksCommitsPastIt() {
         try (var consumer = client.consumer(config().build())) {
             assertThat(read(consumer, 25)).isEqualTo(25);
             for (int i = 0; i < 3; i++) {
@@ -64,7 +64,7 @@ class CommittedPositionTest {
     }
 
     @Test
-    void aGroupThatSkipsDamagedBatchesReadsTheRest() {
+    void skipCorruptReadsRemainingRecords() {
         try (var consumer = client.consumer(config().skipCorrupt().build())) {
             assertThat(read(consumer, 35)).isEqualTo(35);
             assertThat(consumer.skippedBatches()).isEqualTo(1);
@@ -73,7 +73,7 @@ class CommittedPositionTest {
     }
 
     @Test
-    void aRunHandlesWhatIsBeforeTheDamageAndBeginsThereAgain() {
+    void runCommitsUpToCorruptionAndResumesThere() {
         try (var consumer = client.consumer(config().build())) {
             for (int i = 0; i < 2; i++) {
                 assertThatThrownBy(() -> consumer.run(_ -> {}, 1))
@@ -84,7 +84,7 @@ class CommittedPositionTest {
     }
 
     @Test
-    void aLoopThatAnExceptionEndsIsCommittedUpToTheRecordThatItFailedAt() {
+    void failedPollLoopCommitsUpToFailedRecord() {
         var orders = new TypedTopic<>("t", Serde.STRING, Serde.LONG);
 
         assertThatThrownBy(
@@ -104,7 +104,7 @@ class CommittedPositionTest {
     }
 
     @Test
-    void aSubscriberThatFailsIsCommittedUpToTheRecordThatItFailedAt() throws Exception {
+    void failedSubscriberCommitsUpToFailedRecord() throws Exception {
         var ended = new CompletableFuture<Throwable>();
         try (var publisher = new RecordPublisher(client.consumer(config().build()))) {
             publisher.subscribe(
@@ -115,7 +115,7 @@ class CommittedPositionTest {
                         }
 
                         @Override
-                        public void onNext(FetchedRecord fetched) {
+                        public void onNext(ConsumerRecord fetched) {
                             if (fetched.offset() == 17) {
                                 throw new IllegalArgumentException("no such value");
                             }
@@ -154,7 +154,7 @@ class CommittedPositionTest {
         node.partition("t", 0).append(batch);
     }
 
-    private static byte[] sound() {
+    private static byte[] validBatch() {
         var builder = new RecordBatchBuilder(Compression.NONE, 10_000);
         for (int i = 0; i < 10; i++) {
             builder.tryAppend(0, (byte[]) null, new byte[] {(byte) i}, List.of());

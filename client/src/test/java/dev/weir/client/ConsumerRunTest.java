@@ -30,9 +30,9 @@ class ConsumerRunTest {
     private static final int RECORDS = 400;
     private static final int PER_BATCH = 10;
 
-    private final FakeGroup group = new FakeGroup(0, 1, 2, 3);
+    private final FakeGroupCoordinator group = new FakeGroupCoordinator(0, 1, 2, 3);
     private final Map<Integer, List<String>> handled = new ConcurrentHashMap<>();
-    private final AtomicInteger left = new AtomicInteger(4 * RECORDS);
+    private final AtomicInteger remaining = new AtomicInteger(4 * RECORDS);
     private FakeNode node;
     private WeirClient client;
     private Consumer consumer;
@@ -61,8 +61,8 @@ class ConsumerRunTest {
     }
 
     @Test
-    void everyPartitionIsHandledInOrderAndCommittedAsFarAsItIs() {
-        consumer.run(this::keep, 4);
+    void handlesEachPartitionInOrderAndCommitsProgress() {
+        consumer.run(this::collect, 4);
 
         for (int partition = 0; partition < 4; partition++) {
             assertThat(handled.get(partition)).isEqualTo(numbers(0, RECORDS));
@@ -72,26 +72,26 @@ class ConsumerRunTest {
     }
 
     @Test
-    void asManyPartitionsAsAllowedAreHandledAtATime() {
+    void handlesPartitionsUpToConcurrencyLimit() {
         var three = new CountDownLatch(3);
         var running = new AtomicInteger();
-        var most = new AtomicInteger();
+        var maxRunning = new AtomicInteger();
 
         consumer.run(
                 records -> {
-                    most.accumulateAndGet(running.incrementAndGet(), Math::max);
+                    maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
                     three.countDown();
                     awaitZero(three);
                     running.decrementAndGet();
-                    keep(records);
+                    collect(records);
                 },
                 3);
 
-        assertThat(most).hasValue(3);
+        assertThat(maxRunning).hasValue(3);
     }
 
     @Test
-    void aPartitionThatStandsStillHoldsNoOtherUpAndCommitsNothing() {
+    void blockedPartitionDoesNotBlockOthersOrCommit() {
         var others = new CountDownLatch(3 * RECORDS);
 
         consumer.run(
@@ -111,7 +111,7 @@ class ConsumerRunTest {
     }
 
     @Test
-    void whatTheHandlerFailedAtIsNotCommittedAndComesAgain() {
+    void redeliversRecordsAfterHandlerFailure() {
         assertThatThrownBy(
                         () ->
                                 consumer.run(
@@ -119,13 +119,13 @@ class ConsumerRunTest {
                                             if (records.getFirst().offset() == 50) {
                                                 throw new IllegalArgumentException("no");
                                             }
-                                            keep(records);
+                                            collect(records);
                                         },
                                         1))
                 .isInstanceOf(IllegalArgumentException.class);
         handled.values().forEach(values -> assertThat(values).hasSizeLessThanOrEqualTo(50));
 
-        consumer.run(this::keep, 4);
+        consumer.run(this::collect, 4);
 
         for (int partition = 0; partition < 4; partition++) {
             assertThat(handled.get(partition)).isEqualTo(numbers(0, RECORDS));
@@ -133,7 +133,7 @@ class ConsumerRunTest {
     }
 
     @Test
-    void aPartitionThatGoesToOthersWaitsForItsHandler() throws Exception {
+    void revocationWaitsForRunningHandler() throws Exception {
         var begun = new CountDownLatch(1);
         var release = new CountDownLatch(1);
         var coordinator =
@@ -142,9 +142,9 @@ class ConsumerRunTest {
                             awaitZero(begun);
                             var epoch = String.valueOf(group.assign(0, 1, 2));
                             LockSupport.parkNanos(20_000_000);
-                            assertThat(group.heard).doesNotContain(epoch);
+                            assertThat(group.received).doesNotContain(epoch);
                             release.countDown();
-                            while (!group.heard.contains(epoch)) {
+                            while (!group.received.contains(epoch)) {
                                 LockSupport.parkNanos(1_000_000);
                             }
                             consumer.wakeup();
@@ -163,12 +163,12 @@ class ConsumerRunTest {
         assertThat(group.committed.get(3)).isGreaterThanOrEqualTo(PER_BATCH);
     }
 
-    private void keep(List<FetchedRecord> records) {
+    private void collect(List<ConsumerRecord> records) {
         for (var record : records) {
             handled.computeIfAbsent(
                             record.partition().partition(), _ -> new CopyOnWriteArrayList<>())
                     .add(new String(record.record().valueBytes(), StandardCharsets.UTF_8));
-            if (left.decrementAndGet() == 0) {
+            if (remaining.decrementAndGet() == 0) {
                 consumer.wakeup();
             }
         }

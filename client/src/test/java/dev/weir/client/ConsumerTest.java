@@ -4,7 +4,7 @@ package dev.weir.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.client.FakeGroup.Reaction;
+import dev.weir.client.FakeGroupCoordinator.Reaction;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 
@@ -38,8 +38,8 @@ class ConsumerTest {
     private static final TopicPartition P1 = new TopicPartition("t", 1);
     private static final int PER_BATCH = 10;
 
-    private final FakeGroup group = new FakeGroup(0);
-    private final List<String> told = new CopyOnWriteArrayList<>();
+    private final FakeGroupCoordinator group = new FakeGroupCoordinator(0);
+    private final List<String> listenerEvents = new CopyOnWriteArrayList<>();
     private FakeNode node;
     private WeirClient client;
 
@@ -57,7 +57,7 @@ class ConsumerTest {
     }
 
     @Test
-    void beginsAtTheEarliestOffsetWhereTheGroupCommittedNothing() {
+    void startsAtEarliestWithoutCommittedOffset() {
         append(0, 0, 30);
         try (var consumer = consumer(manual())) {
             assertThat(values(consumer, 30)).isEqualTo(numbers(0, 30));
@@ -68,7 +68,7 @@ class ConsumerTest {
     }
 
     @Test
-    void goesOnWhereTheGroupCommitted() {
+    void resumesFromCommittedOffset() {
         append(0, 0, 30);
         group.committed.put(0, 15L);
         try (var consumer = consumer(manual())) {
@@ -77,22 +77,22 @@ class ConsumerTest {
     }
 
     @Test
-    void commitsByItselfWhatEarlierPollsReturnedAndNothingElse() {
+    void autoCommitCoversOnlyEarlierPolls() {
         append(0, 0, 30);
         try (var consumer = consumer(automatic())) {
             assertThat(values(consumer, 10)).hasSize(10);
             sleepMs(2);
             assertThat(consumer.poll(LONG)).hasSize(10);
 
-            await(() -> group.heard.contains("0@10"));
+            await(() -> group.received.contains("0@10"));
 
-            assertThat(group.heard).doesNotContain("0@20");
+            assertThat(group.received).doesNotContain("0@20");
         }
         assertThat(group.committed).as("after closing").containsEntry(0, 20L);
     }
 
     @Test
-    void commitsWhileAPollWaitsForMore() {
+    void autoCommitsWhilePollWaits() {
         append(0, 0, 10);
         try (var consumer = consumer(automatic())) {
             assertThat(values(consumer, 10)).hasSize(10);
@@ -104,13 +104,13 @@ class ConsumerTest {
     }
 
     @Test
-    void withoutAutomaticCommitsOnlyTheProgramCommits() {
+    void manualModeCommitsOnlyOnRequest() {
         append(0, 0, 30);
         try (var consumer = consumer(manual())) {
             values(consumer, 20);
-            consumer.commit();
+            consumer.commitSync();
             assertThat(group.committed).containsExactly(Map.entry(0, 20L));
-            consumer.commit(Map.of(P0, 7L));
+            consumer.commitSync(Map.of(P0, 7L));
             assertThat(group.committed).containsExactly(Map.entry(0, 7L));
             values(consumer, 10);
         }
@@ -118,49 +118,49 @@ class ConsumerTest {
     }
 
     @Test
-    void whatGoesToOthersIsCommittedThenLetGoThenAcknowledged() {
+    void commitsRevokedPartitionBeforeAcknowledging() {
         group.assign(0, 1);
         append(0, 0, 10);
         append(1, 0, 10);
         try (var consumer = consumer(automatic(Duration.ofHours(1)))) {
             values(consumer, 20);
             int epoch = group.assign(1);
-            pollUntil(consumer, () -> group.heard.contains(String.valueOf(epoch)));
+            pollUntil(consumer, () -> group.received.contains(String.valueOf(epoch)));
 
             assertThat(consumer.assignment()).containsExactly(P1);
-            assertThat(group.heard).endsWith("0@10", String.valueOf(epoch));
-            assertThat(told).contains("revoked [t-0]");
+            assertThat(group.received).endsWith("0@10", String.valueOf(epoch));
+            assertThat(listenerEvents).contains("revoked [t-0]");
         }
     }
 
     @Test
-    void aListenerCanCommitWhatIsAboutToGo() {
+    void listenerCanCommitOnRevocation() {
         append(0, 0, 10);
         var consumers = new ArrayList<Consumer>();
         var listener =
-                new RebalanceListener() {
+                new ConsumerRebalanceListener() {
                     @Override
-                    public void onRevoked(Set<TopicPartition> partitions) {
-                        consumers.getFirst().commit();
+                    public void onPartitionsRevoked(Set<TopicPartition> partitions) {
+                        consumers.getFirst().commitSync();
                     }
                 };
         try (var consumer = client.consumer(manual().build(), listener)) {
             consumers.add(consumer);
             values(consumer, 10);
             int epoch = group.assign();
-            pollUntil(consumer, () -> group.heard.contains(String.valueOf(epoch)));
+            pollUntil(consumer, () -> group.received.contains(String.valueOf(epoch)));
         }
         assertThat(group.committed).containsEntry(0, 10L);
     }
 
     @Test
-    void aProgramThatIsBusyKeepsItsPlaceAndTakesWhatIsAdded() {
+    void keepsMembershipAndAcceptsPartitionsWithoutPolling() {
         try (var consumer = consumer(manual())) {
             pollUntil(consumer, () -> !consumer.assignment().isEmpty());
 
             int epoch = group.assign(0, 1);
-            await(() -> group.heard.contains(String.valueOf(epoch)));
-            group.cutAll();
+            await(() -> group.received.contains(String.valueOf(epoch)));
+            group.disconnectAll();
 
             await(() -> group.joins.size() == 2);
             assertThat(group.joins.getLast().getMemberId()).isEqualTo("member-1");
@@ -168,24 +168,24 @@ class ConsumerTest {
     }
 
     @Test
-    void readsOnWhileTheGroupsStreamIsBroken() {
+    void keepsFetchingWhileGroupStreamIsDown() {
         append(0, 0, 30);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
-            group.refusal = FakeNode.status(Status.Code.UNAVAILABLE, "NO_LEADER", 1);
-            group.cutAll();
+            group.rejection = FakeNode.status(Status.Code.UNAVAILABLE, "NO_LEADER", 1);
+            group.disconnectAll();
 
             assertThat(values(consumer, 20)).isEqualTo(numbers(10, 30));
 
-            group.refusal = null;
-            consumer.commit();
+            group.rejection = null;
+            consumer.commitSync();
             assertThat(group.committed).containsEntry(0, 30L);
         }
-        assertThat(told).doesNotContain("lost [t-0]");
+        assertThat(listenerEvents).doesNotContain("lost [t-0]");
     }
 
     @Test
-    void aStreamOfItsOwnThatArrivesLateDoesNotEndTheConsumer() {
+    void survivesTakeoverByOwnStaleStream() {
         append(0, 0, 20);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
@@ -193,85 +193,86 @@ class ConsumerTest {
             group.moveMember();
 
             assertThat(values(consumer, 10)).isEqualTo(numbers(10, 20));
-            consumer.commit();
+            consumer.commitSync();
             assertThat(group.committed).containsEntry(0, 20L);
             assertThat(group.joins.getLast().getMemberId()).isEqualTo("member-1");
         }
     }
 
     @Test
-    void aCommitWhoseAnswerIsLostIsSentAgain() {
+    void resendsCommitWhenResponseIsLost() {
         append(0, 0, 10);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
             group.reaction =
                     _ -> {
                         group.reaction = _ -> Reaction.STORE;
-                        return Reaction.STORE_THEN_CUT;
+                        return Reaction.STORE_THEN_DISCONNECT;
                     };
 
-            consumer.commit();
+            consumer.commitSync();
 
-            assertThat(group.heard).filteredOn(each -> each.equals("0@10")).hasSize(2);
+            assertThat(group.received).filteredOn(each -> each.equals("0@10")).hasSize(2);
         }
     }
 
     @Test
-    void aCommitThatIsNotPossibleNowIsRepeated() {
+    void retriesCommitAfterRetriableError() {
         append(0, 0, 10);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
             group.reaction =
                     _ -> {
                         group.reaction = _ -> Reaction.STORE;
-                        return Reaction.NOT_NOW;
+                        return Reaction.RETRIABLE_ERROR;
                     };
 
-            consumer.commit();
+            consumer.commitSync();
 
             assertThat(group.committed).containsEntry(0, 10L);
         }
     }
 
     @Test
-    void aCommitForAnothersPartitionFails() {
+    void commitFailsForUnownedPartition() {
         append(0, 0, 10);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
             group.reaction = _ -> Reaction.FENCED;
 
-            assertThatThrownBy(consumer::commit).satisfies(ConsumerTest::isFenced);
+            assertThatThrownBy(consumer::commitSync).satisfies(ConsumerTest::assertFenced);
             assertThat(consumer.commitAsync(Map.of(P1, 1L)))
                     .failsWithin(LONG)
                     .withThrowableOfType(ExecutionException.class)
-                    .satisfies(failure -> isFenced(failure.getCause()));
+                    .satisfies(failure -> assertFenced(failure.getCause()));
         }
     }
 
     @Test
-    void aConsumerThatWasTakenForDeadHearsItAndJoinsAnew() {
+    void removedMemberLosesPartitionsAndRejoins() {
         append(0, 0, 30);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
             group.committed.put(0, 20L); // by whoever had it meanwhile
             group.removeMember();
 
-            pollUntil(consumer, () -> told.size() == 3);
+            pollUntil(consumer, () -> listenerEvents.size() == 3);
 
-            assertThat(told).containsExactly("assigned [t-0]", "lost [t-0]", "assigned [t-0]");
+            assertThat(listenerEvents)
+                    .containsExactly("assigned [t-0]", "lost [t-0]", "assigned [t-0]");
             assertThat(group.joins.getLast().getMemberId()).isEmpty();
             assertThat(consumer.position(P0).orElseThrow()).isGreaterThanOrEqualTo(20);
         }
     }
 
     @Test
-    void aGroupThatDoesNotTakeTheConsumerEndsItsPolls() {
-        group.refusal = FakeNode.status(Status.Code.ALREADY_EXISTS, "INSTANCE_ID_IN_USE", 0);
-        try (var consumer = consumer(manual().instanceId("one"))) {
+    void pollFailsWhenJoinIsRejected() {
+        group.rejection = FakeNode.status(Status.Code.ALREADY_EXISTS, "INSTANCE_ID_IN_USE", 0);
+        try (var consumer = consumer(manual().groupInstanceId("one"))) {
             for (int i = 0; i < 2; i++) {
                 assertThatThrownBy(() -> consumer.poll(LONG))
                         .isInstanceOfSatisfying(
-                                ClientException.Refused.class,
+                                ClientException.Rejected.class,
                                 e -> assertThat(e.reason()).isEqualTo("INSTANCE_ID_IN_USE"));
             }
         }
@@ -279,7 +280,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aConsumerWhoseClientIsClosedSaysSo() {
+    void pollFailsAfterClientIsClosed() {
         var consumer = consumer(manual());
         pollUntil(consumer, () -> !consumer.assignment().isEmpty());
 
@@ -296,12 +297,12 @@ class ConsumerTest {
     }
 
     @Test
-    void withoutAStartAPollFailsUntilTheProgramSeeks() {
+    void pollFailsUntilSeekWithoutAutoOffsetReset() {
         append(0, 0, 30);
-        try (var consumer = consumer(manual().noStart())) {
+        try (var consumer = consumer(manual().noAutoOffsetReset())) {
             assertThatThrownBy(() -> consumer.poll(LONG))
                     .isInstanceOfSatisfying(
-                            ClientException.NoStart.class,
+                            ClientException.NoOffsetForPartition.class,
                             e -> assertThat(e.partitions()).containsExactly(P0));
 
             consumer.seek(P0, StartPosition.at(20));
@@ -311,7 +312,7 @@ class ConsumerTest {
     }
 
     @Test
-    void anOffsetThatIsNoLongerThereIsReplacedByTheStart() {
+    void resetsOutOfRangeOffset() {
         append(0, 0, 30);
         group.committed.put(0, 31L);
         try (var consumer = consumer(manual())) {
@@ -320,14 +321,14 @@ class ConsumerTest {
     }
 
     @Test
-    void withoutAStartAnOffsetThatIsNoLongerThereFailsPollsUntilTheProgramSeeks() {
+    void outOfRangeOffsetFailsUntilSeekWithoutAutoOffsetReset() {
         append(0, 0, 30);
         group.committed.put(0, 31L);
-        try (var consumer = consumer(manual().noStart())) {
+        try (var consumer = consumer(manual().noAutoOffsetReset())) {
             for (int i = 0; i < 2; i++) {
                 assertThatThrownBy(() -> consumer.poll(LONG))
                         .isInstanceOfSatisfying(
-                                ClientException.Refused.class,
+                                ClientException.Rejected.class,
                                 e -> assertThat(e.reason()).isEqualTo("OFFSET_OUT_OF_RANGE"));
             }
             consumer.seek(P0, StartPosition.EARLIEST);
@@ -337,10 +338,10 @@ class ConsumerTest {
     }
 
     @Test
-    void aTopicThatTheNodeDoesNotKnowYetIsReadOnceItDoes() {
+    void readsTopicOnceNodeLearnsOfIt() {
         var partitions = node.topics.remove("t");
         try (var consumer = consumer(manual())) {
-            pollUntil(consumer, () -> node.described.get() > 1);
+            pollUntil(consumer, () -> node.describeCalls.get() > 1);
 
             node.topics.put("t", partitions);
             append(0, 0, 10);
@@ -351,20 +352,20 @@ class ConsumerTest {
 
     /// Deleted after its leader was looked up, and made again.
     @Test
-    void aTopicThatGoesWhileItIsSubscribedToEndsNoPoll() {
+    void topicDeletionDuringSubscribeDoesNotFailPoll() {
         append(0, 0, 10);
-        node.fetch.nextRefusal.set(FakeNode.status(Status.Code.NOT_FOUND, "UNKNOWN_TOPIC_ID", 0));
+        node.fetch.nextRejection.set(FakeNode.status(Status.Code.NOT_FOUND, "UNKNOWN_TOPIC_ID", 0));
         try (var consumer = consumer(manual())) {
             assertThat(values(consumer, 10)).hasSize(10);
         }
     }
 
     @Test
-    void aPausedPartitionGoesOnWhereItWas() {
+    void resumesPausedPartitionAtItsPosition() {
         group.assign(0, 1);
         append(0, 0, 30);
         append(1, 100, 110);
-        try (var consumer = consumer(manual().start(StartPosition.EARLIEST))) {
+        try (var consumer = consumer(manual().autoOffsetReset(StartPosition.EARLIEST))) {
             pollUntil(consumer, () -> consumer.assignment().size() == 2);
             consumer.seek(P0, StartPosition.at(10));
             consumer.seek(P1, StartPosition.EARLIEST);
@@ -380,7 +381,7 @@ class ConsumerTest {
     }
 
     @Test
-    void anotherThreadEndsAPollThatWaits() {
+    void wakeupEndsBlockedPoll() {
         try (var consumer = consumer(manual())) {
             pollUntil(consumer, () -> !consumer.assignment().isEmpty());
             var waker = Thread.startVirtualThread(consumer::wakeup);
@@ -392,22 +393,22 @@ class ConsumerTest {
     }
 
     @Test
-    void whoClosesLeavesAtOnceButAStaticMemberComesBack() {
+    void closeLeavesGroupUnlessMemberIsStatic() {
         try (var consumer = consumer(manual())) {
             pollUntil(consumer, () -> !consumer.assignment().isEmpty());
         }
-        assertThat(group.heard).endsWith("leave");
-        assertThat(told).endsWith("revoked [t-0]");
+        assertThat(group.received).endsWith("leave");
+        assertThat(listenerEvents).endsWith("revoked [t-0]");
 
-        try (var consumer = consumer(manual().instanceId("one"))) {
+        try (var consumer = consumer(manual().groupInstanceId("one"))) {
             pollUntil(consumer, () -> !consumer.assignment().isEmpty());
         }
-        assertThat(group.heard).filteredOn(each -> each.equals("leave")).hasSize(1);
+        assertThat(group.received).filteredOn(each -> each.equals("leave")).hasSize(1);
         assertThat(group.joins.getLast().getInstanceId()).isEqualTo("one");
     }
 
     @Test
-    void theGroupIsReachedThroughAnotherNodeWhenOneDies() throws Exception {
+    void rejoinsThroughAnotherNodeOnNodeFailure() throws Exception {
         try (var other = new FakeNode(group)) {
             other.topics.putAll(node.topics);
             append(0, 0, 10);
@@ -423,10 +424,10 @@ class ConsumerTest {
         }
     }
 
-    private static void isFenced(Throwable failure) {
+    private static void assertFenced(Throwable failure) {
         assertThat(failure)
                 .isInstanceOfSatisfying(
-                        ClientException.Refused.class,
+                        ClientException.Rejected.class,
                         e -> assertThat(e.reason()).isEqualTo("FENCED_MEMBER_EPOCH"));
     }
 
@@ -445,20 +446,20 @@ class ConsumerTest {
     private Consumer consumer(ConsumerConfig.Builder config) {
         return client.consumer(
                 config.build(),
-                new RebalanceListener() {
+                new ConsumerRebalanceListener() {
                     @Override
-                    public void onAssigned(Set<TopicPartition> partitions) {
-                        told.add("assigned " + partitions);
+                    public void onPartitionsAssigned(Set<TopicPartition> partitions) {
+                        listenerEvents.add("assigned " + partitions);
                     }
 
                     @Override
-                    public void onRevoked(Set<TopicPartition> partitions) {
-                        told.add("revoked " + partitions);
+                    public void onPartitionsRevoked(Set<TopicPartition> partitions) {
+                        listenerEvents.add("revoked " + partitions);
                     }
 
                     @Override
-                    public void onLost(Set<TopicPartition> partitions) {
-                        told.add("lost " + partitions);
+                    public void onPartitionsLost(Set<TopicPartition> partitions) {
+                        listenerEvents.add("lost " + partitions);
                     }
                 });
     }

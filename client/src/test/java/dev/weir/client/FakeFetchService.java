@@ -35,25 +35,25 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final Queue<Stream> streams = new ConcurrentLinkedQueue<>();
 
     /// What the wire does to a batch.
-    volatile UnaryOperator<byte[]> wire = bytes -> bytes;
+    volatile UnaryOperator<byte[]> wireTransform = bytes -> bytes;
 
     /// Batches that were pushed.
     final AtomicInteger pushes = new AtomicInteger();
 
     /// Most bytes that were ever on their way.
-    volatile long outstandingMax;
+    volatile long maxOutstandingBytes;
 
     /// Whom it names, instead of pushing, to readers that say their rack.
-    volatile @Nullable PreferredReadReplica nearer;
+    volatile @Nullable PreferredReadReplica preferredReplica;
 
     /// Whether it serves nobody who takes it for a follower.
-    volatile boolean refusesFollowing;
+    volatile boolean rejectsFollowerFetch;
 
     /// What the next subscription hears in place of records.
-    final AtomicReference<com.google.rpc.@Nullable Status> nextRefusal = new AtomicReference<>();
+    final AtomicReference<com.google.rpc.@Nullable Status> nextRejection = new AtomicReference<>();
 
     /// Whether it pushes nothing.
-    volatile boolean isMute;
+    volatile boolean isMuted;
 
     FakeFetchService(FakeNode node) {
         this.node = node;
@@ -63,20 +63,20 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
         streams.forEach(Stream::push);
     }
 
-    void cutAll() {
-        streams.forEach(Stream::cut);
+    void disconnectAll() {
+        streams.forEach(Stream::disconnect);
     }
 
     @Override
     public void listOffsets(
-            ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> answer) {
+            ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
         long end = node.partition(request.getTopic().getName(), request.getPartition()).endOffset();
-        answer.onNext(
+        observer.onNext(
                 ListOffsetsResponse.newBuilder()
                         .setOffset(request.getPosition().getEarliest() ? 0 : end)
                         .setHighWatermark(end)
                         .build());
-        answer.onCompleted();
+        observer.onCompleted();
     }
 
     /// Streams that were opened.
@@ -97,7 +97,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
         private final Map<Integer, Subscribe> subscriptions = new LinkedHashMap<>();
         private final Map<Integer, Long> nextOffsets = new LinkedHashMap<>();
         private long creditBytes;
-        private long grantedFirst = -1;
+        private long maxGrantedBytes = -1;
         private boolean isEnded;
 
         Stream(StreamObserver<FetchResponse> pushes) {
@@ -109,7 +109,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
             switch (request.getRequestCase()) {
                 case GRANT_BYTES -> {
                     creditBytes += request.getGrantBytes();
-                    grantedFirst = Math.max(grantedFirst, creditBytes);
+                    maxGrantedBytes = Math.max(maxGrantedBytes, creditBytes);
                 }
                 case SUBSCRIBE -> subscribe(request.getSubscribe());
                 case UNSUBSCRIBE -> {
@@ -129,12 +129,12 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
             long offset = start.getEarliest() ? 0 : start.getLatest() ? end : start.getOffset();
             var response =
                     FetchResponse.newBuilder().setSubscriptionId(subscribe.getSubscriptionId());
-            var refusal = nextRefusal.getAndSet(null);
-            if (refusal != null) {
-                pushes.onNext(response.setError(refusal).build());
+            var rejection = nextRejection.getAndSet(null);
+            if (rejection != null) {
+                pushes.onNext(response.setError(rejection).build());
                 return;
             }
-            if (subscribe.getFromFollower() && refusesFollowing) {
+            if (subscribe.getFromFollower() && rejectsFollowerFetch) {
                 pushes.onNext(response.setError(FakeNode.notLeader(0)).build());
                 return;
             }
@@ -152,7 +152,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
         }
 
         synchronized void push() {
-            if (isMute) {
+            if (isMuted) {
                 return;
             }
             for (var entry : List.copyOf(subscriptions.entrySet())) {
@@ -165,31 +165,33 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     if (batch == null) {
                         break;
                     }
-                    if (nearer != null && !subscribe.getRack().isEmpty()) {
+                    if (preferredReplica != null && !subscribe.getRack().isEmpty()) {
                         subscriptions.remove(entry.getKey());
                         pushes.onNext(
                                 FetchResponse.newBuilder()
                                         .setSubscriptionId(entry.getKey())
-                                        .setPreferredReadReplica(nearer)
+                                        .setPreferredReadReplica(preferredReplica)
                                         .build());
                         break;
                     }
                     creditBytes -= batch.limit();
                     FakeFetchService.this.pushes.incrementAndGet();
-                    outstandingMax = Math.max(outstandingMax, grantedFirst - creditBytes);
+                    maxOutstandingBytes =
+                            Math.max(maxOutstandingBytes, maxGrantedBytes - creditBytes);
                     nextOffsets.put(entry.getKey(), RecordBatch.at(batch, 0).nextOffset());
                     pushes.onNext(
                             FetchResponse.newBuilder()
                                     .setSubscriptionId(entry.getKey())
                                     .setHighWatermark(partition.endOffset())
                                     .setRecordBatches(
-                                            ByteString.copyFrom(wire.apply(batch.array().clone())))
+                                            ByteString.copyFrom(
+                                                    wireTransform.apply(batch.array().clone())))
                                     .build());
                 }
             }
         }
 
-        synchronized void cut() {
+        synchronized void disconnect() {
             if (!isEnded) {
                 isEnded = true;
                 pushes.onError(Status.UNAVAILABLE.asRuntimeException());

@@ -50,24 +50,24 @@ final class FakeNode implements AutoCloseable {
     enum Reaction {
         ACCEPT,
         /// Append, then cut the stream instead of answering.
-        APPEND_THEN_CUT,
+        APPEND_THEN_DISCONNECT,
         /// Cut the stream and append nothing.
-        CUT,
+        DISCONNECT,
         /// Say nothing, ever.
         IGNORE,
         /// NOT_ENOUGH_REPLICAS, with a delay to wait.
-        NOT_NOW,
+        RETRIABLE_ERROR,
         /// CORRUPT_BATCH.
-        NEVER,
+        FATAL_ERROR,
         /// NOT_LEADER, in the epoch of [#leaderEpoch].
         NOT_LEADER
     }
 
     /// A request as it came.
-    record Seen(long producerId, int epoch, int baseSequence, int partition) {}
+    record ReceivedRequest(long producerId, int epoch, int baseSequence, int partition) {}
 
     final Map<String, List<FakePartition>> topics = new ConcurrentHashMap<>();
-    final Queue<Seen> seen = new ConcurrentLinkedQueue<>();
+    final Queue<ReceivedRequest> received = new ConcurrentLinkedQueue<>();
     final AtomicInteger overruns = new AtomicInteger();
 
     /// Each fails one `InitProducer` call.
@@ -83,21 +83,21 @@ final class FakeNode implements AutoCloseable {
 
     volatile int leaderEpoch;
     volatile boolean hasLeader = true;
-    final AtomicInteger described = new AtomicInteger();
-    final AtomicInteger askedWho = new AtomicInteger();
+    final AtomicInteger describeCalls = new AtomicInteger();
+    final AtomicInteger serverInfoCalls = new AtomicInteger();
     final Queue<String> describedNames = new ConcurrentLinkedQueue<>();
     volatile long creditBytes = 4L * 1024 * 1024;
     private volatile Server server;
     private int port;
 
-    private final FakeGroup group;
+    private final FakeGroupCoordinator group;
 
     FakeNode() throws IOException {
-        this(new FakeGroup());
+        this(new FakeGroupCoordinator());
     }
 
     /// A node that passes members on to a group's coordinator.
-    FakeNode(FakeGroup group) throws IOException {
+    FakeNode(FakeGroupCoordinator group) throws IOException {
         this.group = group;
         start();
     }
@@ -106,8 +106,8 @@ final class FakeNode implements AutoCloseable {
         server =
                 NettyServerBuilder.forAddress(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
-                        .addService(new Metadata())
-                        .addService(new Produce())
+                        .addService(new FakeMetadataService())
+                        .addService(new FakeProduceService())
                         .addService(fetch)
                         .addService(group)
                         .build()
@@ -184,31 +184,31 @@ final class FakeNode implements AutoCloseable {
         return PartitionDescription.newBuilder().setHighWatermark(partition.endOffset()).build();
     }
 
-    private final class Metadata extends MetadataServiceGrpc.MetadataServiceImplBase {
+    private final class FakeMetadataService extends MetadataServiceGrpc.MetadataServiceImplBase {
 
         @Override
         public void getServerInfo(
-                GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> answer) {
-            askedWho.incrementAndGet();
-            answer.onNext(
+                GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> observer) {
+            serverInfoCalls.incrementAndGet();
+            observer.onNext(
                     GetServerInfoResponse.newBuilder()
                             .setClusterId("fake")
                             .setLimits(
                                     ServerLimits.newBuilder()
                                             .setInitialProduceCreditBytes(creditBytes))
                             .build());
-            answer.onCompleted();
+            observer.onCompleted();
         }
 
         @Override
         public void describeTopic(
-                DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> answer) {
-            described.incrementAndGet();
+                DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> observer) {
+            describeCalls.incrementAndGet();
             var name = request.getTopic().getName();
             describedNames.add(name);
             var partitions = topics.get(name);
             if (partitions == null) {
-                answer.onError(
+                observer.onError(
                         StatusProto.toStatusRuntimeException(
                                 status(Status.Code.NOT_FOUND, "UNKNOWN_TOPIC_OR_PARTITION", 0)));
                 return;
@@ -234,12 +234,12 @@ final class FakeNode implements AutoCloseable {
                                                 ? highWatermark(partitions.get(i))
                                                 : PartitionDescription.getDefaultInstance()));
             }
-            answer.onNext(
+            observer.onNext(
                     DescribeTopicResponse.newBuilder()
                             .setTopic(topic)
                             .setMetadataOffset(7)
                             .build());
-            answer.onCompleted();
+            observer.onCompleted();
         }
     }
 
@@ -252,14 +252,14 @@ final class FakeNode implements AutoCloseable {
         return topic.hasId() ? topic.getId().toStringUtf8().strip() : topic.getName();
     }
 
-    private final class Produce extends ProduceServiceGrpc.ProduceServiceImplBase {
+    private final class FakeProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
         @Override
         public void initProducer(
-                InitProducerRequest request, StreamObserver<InitProducerResponse> answer) {
+                InitProducerRequest request, StreamObserver<InitProducerResponse> observer) {
             var failure = initProducerFailures.poll();
             if (failure != null) {
-                answer.onError(failure);
+                observer.onError(failure);
                 return;
             }
             var response =
@@ -269,28 +269,28 @@ final class FakeNode implements AutoCloseable {
                                     .setProducerEpoch(nextEpoch.incrementAndGet())
                             : InitProducerResponse.newBuilder()
                                     .setProducerId(nextProducerId.getAndIncrement());
-            answer.onNext(response.build());
-            answer.onCompleted();
+            observer.onNext(response.build());
+            observer.onCompleted();
         }
 
         @Override
-        public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> answers) {
+        public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> responses) {
             return new StreamObserver<>() {
-                private long left = creditBytes;
-                private boolean isCut;
+                private long remainingCredit = creditBytes;
+                private boolean isDisconnected;
 
                 @Override
                 public void onNext(ProduceRequest request) {
-                    if (isCut) {
+                    if (isDisconnected) {
                         return;
                     }
-                    left -= request.getSerializedSize();
-                    if (left < 0) {
+                    remainingCredit -= request.getSerializedSize();
+                    if (remainingCredit < 0) {
                         overruns.incrementAndGet();
                     }
                     var batch = RecordBatch.at(request.getRecordBatch().asReadOnlyByteBuffer(), 0);
-                    seen.add(
-                            new Seen(
+                    received.add(
+                            new ReceivedRequest(
                                     batch.producerId(),
                                     batch.producerEpoch(),
                                     batch.baseSequence(),
@@ -298,30 +298,31 @@ final class FakeNode implements AutoCloseable {
                     var reaction = FakeNode.this.reaction.apply(request);
                     switch (reaction) {
                         case ACCEPT -> append(request, true);
-                        case APPEND_THEN_CUT -> {
+                        case APPEND_THEN_DISCONNECT -> {
                             append(request, false);
-                            cut();
+                            disconnect();
                         }
-                        case CUT -> cut();
+                        case DISCONNECT -> disconnect();
                         case IGNORE -> {}
-                        case NOT_NOW ->
-                                refuse(
+                        case RETRIABLE_ERROR ->
+                                reject(
                                         request,
                                         status(Status.Code.UNAVAILABLE, "NOT_ENOUGH_REPLICAS", 5));
-                        case NOT_LEADER -> refuse(request, notLeader(leaderEpoch));
-                        case NEVER ->
-                                refuse(
+                        case NOT_LEADER -> reject(request, notLeader(leaderEpoch));
+                        case FATAL_ERROR ->
+                                reject(
                                         request,
                                         status(Status.Code.INVALID_ARGUMENT, "CORRUPT_BATCH", 0));
                     }
                 }
 
-                private void cut() {
-                    isCut = true;
-                    answers.onError(Status.UNAVAILABLE.withDescription("cut").asRuntimeException());
+                private void disconnect() {
+                    isDisconnected = true;
+                    responses.onError(
+                            Status.UNAVAILABLE.withDescription("cut").asRuntimeException());
                 }
 
-                private void append(ProduceRequest request, boolean isAnswered) {
+                private void append(ProduceRequest request, boolean shouldRespond) {
                     try {
                         var appended =
                                 partition(request.getTopic().getName(), request.getPartition())
@@ -333,25 +334,25 @@ final class FakeNode implements AutoCloseable {
                                         .setDurabilityValue(3)
                                         .addReplicas(1)
                                         .addDurableReplicas(1);
-                        if (isAnswered) {
-                            answer(request, ProduceResponse.newBuilder().addReceipts(receipt));
+                        if (shouldRespond) {
+                            respond(request, ProduceResponse.newBuilder().addReceipts(receipt));
                         }
-                    } catch (FakePartition.RefusedException e) {
-                        refuse(request, status(Status.Code.FAILED_PRECONDITION, e.getMessage(), 0));
+                    } catch (FakePartition.RejectedException e) {
+                        reject(request, status(Status.Code.FAILED_PRECONDITION, e.getMessage(), 0));
                     }
                 }
 
-                private void refuse(ProduceRequest request, com.google.rpc.Status error) {
-                    answer(request, ProduceResponse.newBuilder().setError(error));
+                private void reject(ProduceRequest request, com.google.rpc.Status error) {
+                    respond(request, ProduceResponse.newBuilder().setError(error));
                 }
 
-                private void answer(ProduceRequest request, ProduceResponse.Builder response) {
+                private void respond(ProduceRequest request, ProduceResponse.Builder response) {
                     int credit = request.getSerializedSize();
-                    left += credit;
+                    remainingCredit += credit;
                     boolean isSilent =
                             request.getAcks() == dev.weir.api.v1.Acks.ACKS_NONE
                                     && !response.hasError();
-                    answers.onNext(
+                    responses.onNext(
                             isSilent
                                     ? ProduceResponse.newBuilder().setCreditBytes(credit).build()
                                     : response.setRequestId(request.getRequestId())
@@ -361,12 +362,12 @@ final class FakeNode implements AutoCloseable {
 
                 @Override
                 public void onError(Throwable t) {
-                    isCut = true;
+                    isDisconnected = true;
                 }
 
                 @Override
                 public void onCompleted() {
-                    answers.onCompleted();
+                    responses.onCompleted();
                 }
             };
         }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.record.ProducerSequences;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
-import dev.weir.record.Sequences;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,11 +18,11 @@ import java.util.Map;
 final class FakePartition {
 
     /// What became of a batch.
-    record Appended(long baseOffset, boolean isDuplicate) {}
+    record AppendResult(long baseOffset, boolean isDuplicate) {}
 
     /// A batch that was not taken.
-    static final class RefusedException extends RuntimeException {
-        RefusedException(String reason) {
+    static final class RejectedException extends RuntimeException {
+        RejectedException(String reason) {
             super(reason);
         }
     }
@@ -37,34 +37,34 @@ final class FakePartition {
     private final Map<Long, ProducerState> producers = new HashMap<>();
     private long endOffset;
 
-    synchronized Appended append(byte[] bytes) {
+    synchronized AppendResult append(byte[] bytes) {
         var buffer = ByteBuffer.wrap(bytes);
         var batch = RecordBatch.at(buffer, 0);
         if (batch.hasProducerId()) {
             var state = producers.get(batch.producerId());
             if (state == null && batch.baseSequence() != 0) {
-                throw new RefusedException("UNKNOWN_PRODUCER_ID");
+                throw new RejectedException("UNKNOWN_PRODUCER_ID");
             }
             if (state == null) {
                 state = new ProducerState();
                 producers.put(batch.producerId(), state);
             }
             if (batch.producerEpoch() < state.epoch) {
-                throw new RefusedException("PRODUCER_FENCED");
+                throw new RejectedException("PRODUCER_FENCED");
             }
             if (batch.producerEpoch() == state.epoch) {
                 for (var each : state.recent) {
                     if (each[0] == batch.baseSequence()) {
-                        return new Appended(each[1], true);
+                        return new AppendResult(each[1], true);
                     }
                 }
             }
             boolean isNewEpoch = batch.producerEpoch() > state.epoch;
             if (batch.baseSequence() != (isNewEpoch ? 0 : state.nextSequence)) {
-                throw new RefusedException("OUT_OF_ORDER_SEQUENCE");
+                throw new RejectedException("OUT_OF_ORDER_SEQUENCE");
             }
             state.epoch = batch.producerEpoch();
-            state.nextSequence = Sequences.plus(batch.baseSequence(), batch.recordCount());
+            state.nextSequence = ProducerSequences.plus(batch.baseSequence(), batch.recordCount());
             if (isNewEpoch) {
                 state.recent.clear();
             }
@@ -77,10 +77,10 @@ final class FakePartition {
         batches.add(buffer);
         long baseOffset = endOffset;
         endOffset = batch.nextOffset();
-        return new Appended(baseOffset, false);
+        return new AppendResult(baseOffset, false);
     }
 
-    synchronized void forgetProducers() {
+    synchronized void clearProducerState() {
         producers.clear();
     }
 

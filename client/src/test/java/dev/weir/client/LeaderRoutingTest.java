@@ -22,19 +22,19 @@ import java.util.concurrent.TimeUnit;
 /// a node that forwards to the other.
 class LeaderRoutingTest {
 
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
-    private FakeNode near;
+    private FakeNode bootstrapNode;
     private FakeNode leader;
     private WeirClient client;
 
     @BeforeEach
     void start() throws IOException {
-        near = new FakeNode();
+        bootstrapNode = new FakeNode();
         leader = new FakeNode();
-        near.createTopic("t", 1);
-        leader.topics.put("t", near.topics.get("t"));
-        near.leaderAddress = leader.address();
+        bootstrapNode.createTopic("t", 1);
+        leader.topics.put("t", bootstrapNode.topics.get("t"));
+        bootstrapNode.leaderAddress = leader.address();
     }
 
     @AfterEach
@@ -42,7 +42,7 @@ class LeaderRoutingTest {
         if (client != null) {
             client.close();
         }
-        near.close();
+        bootstrapNode.close();
         leader.close();
     }
 
@@ -56,94 +56,94 @@ class LeaderRoutingTest {
 
     private static Receipt send(Producer producer, String value) {
         try {
-            return producer.send(record(value)).get(PATIENCE_S, TimeUnit.SECONDS);
+            return producer.send(record(value)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
     }
 
     @Test
-    void whoMayNotDialAHintProducesAndReadsThroughTheBootstrapNode() {
-        connect(LeaderRouting.VIA_BOOTSTRAP, near.address());
+    void viaBootstrapProducesAndReadsThroughBootstrapNode() {
+        connect(LeaderRouting.VIA_BOOTSTRAP, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT);
                 var reader = client.reader(ReaderConfig.DEFAULT)) {
             send(producer, "v");
             reader.assign(new TopicPartition("t", 0), StartPosition.EARLIEST);
 
-            var read = reader.poll(Duration.ofSeconds(PATIENCE_S));
+            var read = reader.poll(Duration.ofSeconds(TIMEOUT_SECONDS));
 
             assertThat(read).hasSize(1);
         }
-        assertThat(near.seen).isNotEmpty();
-        assertThat(leader.seen).isEmpty();
+        assertThat(bootstrapNode.received).isNotEmpty();
+        assertThat(leader.received).isEmpty();
         assertThat(leader.fetch.streams()).isZero();
     }
 
     @Test
-    void whoMayDialGoesToTheLeader() {
-        connect(LeaderRouting.DIRECT, near.address());
+    void directRoutingConnectsToLeader() {
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             send(producer, "v");
         }
-        assertThat(near.seen).isEmpty();
-        assertThat(leader.seen).isNotEmpty();
+        assertThat(bootstrapNode.received).isEmpty();
+        assertThat(leader.received).isNotEmpty();
     }
 
     @Test
-    void aLeaderThatTakesNoConnectionIsReachedThroughTheNodeThatAnswers() throws IOException {
-        try (var deaf = new DeafListener()) {
-            near.leaderAddress = deaf.address();
-            connect(LeaderRouting.DIRECT, near.address());
+    void forwardsThroughAnotherNodeWhenLeaderIsUnreachable() throws IOException {
+        try (var blackhole = new BlackholeListener()) {
+            bootstrapNode.leaderAddress = blackhole.address();
+            connect(LeaderRouting.DIRECT, bootstrapNode.address());
             try (var producer = client.producer(ProducerConfig.DEFAULT);
                     var reader = client.reader(ReaderConfig.DEFAULT)) {
                 send(producer, "v");
                 reader.assign(new TopicPartition("t", 0), StartPosition.EARLIEST);
 
-                assertThat(reader.poll(Duration.ofSeconds(PATIENCE_S))).hasSize(1);
+                assertThat(reader.poll(Duration.ofSeconds(TIMEOUT_SECONDS))).hasSize(1);
             }
         }
-        assertThat(near.seen).isNotEmpty();
+        assertThat(bootstrapNode.received).isNotEmpty();
     }
 
     @Test
-    void theLeaderIsGoneToDirectlyAgainOnceItIsBack() throws IOException {
-        connect(LeaderRouting.DIRECT, near.address());
+    void returnsToLeaderOnceItIsReachable() throws IOException {
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             send(producer, "direct");
             leader.kill();
             send(producer, "around");
-            int around = near.seen.size();
+            int around = bootstrapNode.received.size();
             assertThat(around).isPositive();
 
             leader.start();
-            int direct = leader.seen.size();
-            for (int i = 0; leader.seen.size() == direct; i++) {
+            int direct = leader.received.size();
+            for (int i = 0; leader.received.size() == direct; i++) {
                 assertThat(i).as("records sent").isLessThan(20_000);
                 send(producer, "v" + i);
             }
         }
-        assertThat(near.partition("t", 0).values()).startsWith("direct", "around", "v0");
+        assertThat(bootstrapNode.partition("t", 0).values()).startsWith("direct", "around", "v0");
     }
 
     @Test
-    void aBootstrapNodeThatIsDownIsPassedOver() {
-        near.leaderAddress = "";
+    void skipsBootstrapNodeThatIsDown() {
+        bootstrapNode.leaderAddress = "";
         leader.kill();
-        connect(LeaderRouting.DIRECT, leader.address() + "," + near.address());
+        connect(LeaderRouting.DIRECT, leader.address() + "," + bootstrapNode.address());
 
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             send(producer, "v");
         }
 
-        assertThat(near.seen).hasSize(1);
+        assertThat(bootstrapNode.received).hasSize(1);
     }
 
     @Test
-    void aClientThatLearntOfOtherNodesLivesOnWithoutItsBootstrapNode() throws IOException {
-        connect(LeaderRouting.DIRECT, near.address());
+    void usesDiscoveredNodesAfterBootstrapNodeFails() throws IOException {
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             send(producer, "v");
-            near.kill();
+            bootstrapNode.kill();
             leader.reaction =
                     _ -> {
                         leader.reaction = _ -> FakeNode.Reaction.ACCEPT;
@@ -152,48 +152,48 @@ class LeaderRoutingTest {
 
             send(producer, "w");
         }
-        assertThat(leader.described).hasPositiveValue();
+        assertThat(leader.describeCalls).hasPositiveValue();
     }
 
     @Test
-    void aDescriptionOlderThanARefusalIsNotFollowed() {
+    void ignoresMetadataWithStaleLeaderEpoch() {
         leader.leaderEpoch = 3;
         leader.reaction = _ -> FakeNode.Reaction.NOT_LEADER;
-        near.leaderEpoch = 2;
-        connect(LeaderRouting.DIRECT, near.address());
+        bootstrapNode.leaderEpoch = 2;
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             var sent = producer.send(record("v"));
-            awaitPositive(() -> leader.seen.size());
-            int asked = near.described.get();
-            awaitPositive(() -> near.described.get() - asked - 2);
-            assertThat(leader.seen).as("sent to the old leader").hasSize(1);
+            awaitPositive(() -> leader.received.size());
+            int describeCalls = bootstrapNode.describeCalls.get();
+            awaitPositive(() -> bootstrapNode.describeCalls.get() - describeCalls - 2);
+            assertThat(leader.received).as("sent to the old leader").hasSize(1);
 
-            near.leaderAddress = "";
-            near.leaderEpoch = 3;
+            bootstrapNode.leaderAddress = "";
+            bootstrapNode.leaderEpoch = 3;
 
-            assertThat(sent).succeedsWithin(Duration.ofSeconds(PATIENCE_S));
+            assertThat(sent).succeedsWithin(Duration.ofSeconds(TIMEOUT_SECONDS));
         }
-        assertThat(near.seen).hasSize(1);
+        assertThat(bootstrapNode.received).hasSize(1);
     }
 
     @Test
-    void aLeaderThatHangsIsLeftWhenAnotherOneLeads() {
+    void producerLeavesHungLeaderAfterLeaderChange() {
         leader.reaction = _ -> FakeNode.Reaction.IGNORE;
-        connect(LeaderRouting.DIRECT, near.address());
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             var sent = producer.send(record("v"));
-            awaitPositive(() -> leader.seen.size());
+            awaitPositive(() -> leader.received.size());
 
-            near.leaderAddress = "";
-            near.leaderEpoch = 1;
+            bootstrapNode.leaderAddress = "";
+            bootstrapNode.leaderEpoch = 1;
 
-            assertThat(sent).succeedsWithin(Duration.ofSeconds(PATIENCE_S));
+            assertThat(sent).succeedsWithin(Duration.ofSeconds(TIMEOUT_SECONDS));
         }
     }
 
     @Test
-    void aReaderLeavesALeaderThatHangsWhenAnotherOneLeads() {
-        connect(LeaderRouting.DIRECT, near.address());
+    void readerLeavesHungLeaderAfterLeaderChange() {
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition("t", 0), StartPosition.EARLIEST);
             awaitPositive(
@@ -202,27 +202,27 @@ class LeaderRoutingTest {
                         return leader.fetch.streams();
                     });
 
-            near.leaderAddress = "";
-            near.leaderEpoch = 1;
+            bootstrapNode.leaderAddress = "";
+            bootstrapNode.leaderEpoch = 1;
 
             awaitPositive(
                     () -> {
                         reader.poll(Duration.ofMillis(10));
-                        return near.fetch.streams();
+                        return bootstrapNode.fetch.streams();
                     });
         }
     }
 
     @Test
-    void whileNobodyLeadsANodeIsLeftToWaitForTheLeader() {
-        near.hasLeader = false;
-        connect(LeaderRouting.DIRECT, near.address());
+    void sendsToAnyNodeWhilePartitionHasNoLeader() {
+        bootstrapNode.hasLeader = false;
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             send(producer, "v");
-            assertThat(near.seen).hasSize(1);
+            assertThat(bootstrapNode.received).hasSize(1);
 
-            near.hasLeader = true;
-            for (int i = 0; leader.seen.isEmpty(); i++) {
+            bootstrapNode.hasLeader = true;
+            for (int i = 0; leader.received.isEmpty(); i++) {
                 assertThat(i).as("records sent").isLessThan(20_000);
                 send(producer, "v" + i);
             }
@@ -230,8 +230,8 @@ class LeaderRoutingTest {
     }
 
     @Test
-    void aDescriptionIsCompletedByWhatTheLeadersSay() {
-        connect(LeaderRouting.DIRECT, near.address());
+    void describeTopicFetchesOffsetsFromLeaders() {
+        connect(LeaderRouting.DIRECT, bootstrapNode.address());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             send(producer, "v");
         }
@@ -242,7 +242,7 @@ class LeaderRoutingTest {
     }
 
     private static void awaitPositive(java.util.function.IntSupplier value) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (value.getAsInt() <= 0) {
             assertThat(System.nanoTime() - deadlineNs).isNegative();
             java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
@@ -250,12 +250,12 @@ class LeaderRoutingTest {
     }
 
     /// Listens and never answers: the queue of its socket is full, so connecting takes for ever.
-    private static final class DeafListener implements AutoCloseable {
+    private static final class BlackholeListener implements AutoCloseable {
 
         private final ServerSocket socket;
         private final List<SocketChannel> fillers = new ArrayList<>();
 
-        DeafListener() throws IOException {
+        BlackholeListener() throws IOException {
             socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
             for (int i = 0; i < 8; i++) {
                 var filler = SocketChannel.open();

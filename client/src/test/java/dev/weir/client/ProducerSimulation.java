@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.client.core.Acknowledgement;
 import dev.weir.client.core.BatchFailure;
 import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.ProduceOutcome;
+import dev.weir.client.core.ProduceAck;
+import dev.weir.client.core.ProduceAttemptResult;
 import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
-import dev.weir.client.core.ProducerIdentity;
+import dev.weir.client.core.ProducerIdAndEpoch;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 
@@ -41,9 +41,9 @@ final class ProducerSimulation {
     final Map<Integer, BatchFailure> failed = new HashMap<>();
     final List<String> trace = new ArrayList<>();
     int sent;
-    int epochsGiven;
+    int epochBumps;
 
-    private record Timed(long atNs, long order, Runnable event) {}
+    private record ScheduledEvent(long atNs, long order, Runnable event) {}
 
     private static final class SimStream {
         final String node;
@@ -56,7 +56,7 @@ final class ProducerSimulation {
     }
 
     private final Random random;
-    private final PriorityQueue<Timed> queue =
+    private final PriorityQueue<ScheduledEvent> queue =
             new PriorityQueue<>(
                     (one, two) ->
                             one.atNs == two.atNs
@@ -111,29 +111,29 @@ final class ProducerSimulation {
                                 + " failed of "
                                 + sent);
             }
-            faultsEnd |= nowNs - startNs > FAULTS_END_NS;
+            faultsStopped |= nowNs - startNs > FAULTS_END_NS;
             next.event.run();
             takeBatches();
         }
     }
 
-    private boolean faultsEnd;
+    private boolean faultsStopped;
 
-    private boolean happens(int perMille) {
-        return !faultsEnd && random.nextInt(1_000) < perMille;
+    private boolean injectFault(int perMille) {
+        return !faultsStopped && random.nextInt(1_000) < perMille;
     }
 
-    private void in(long delayNs, Runnable event) {
-        queue.add(new Timed(nowNs + delayNs, order++, event));
+    private void schedule(long delayNs, Runnable event) {
+        queue.add(new ScheduledEvent(nowNs + delayNs, order++, event));
     }
 
     private long delayNs() {
-        return (happens(30) ? random.nextInt(500) : random.nextInt(5)) * MS
+        return (injectFault(30) ? random.nextInt(500) : random.nextInt(5)) * MS
                 + random.nextInt(1_000_000);
     }
 
     private void tickEvery10Ms() {
-        in(
+        schedule(
                 10 * MS,
                 () -> {
                     perform(core.onTick(nowNs));
@@ -142,10 +142,10 @@ final class ProducerSimulation {
     }
 
     private void moveLeaders() {
-        in(
+        schedule(
                 random.nextInt(5_000) * MS,
                 () -> {
-                    if (happens(500)) {
+                    if (injectFault(500)) {
                         int p = random.nextInt(PARTITIONS);
                         leaders[p] = leaders[p].equals("a") ? "b" : "a";
                     }
@@ -160,11 +160,18 @@ final class ProducerSimulation {
         var value = String.valueOf(sent++).getBytes(StandardCharsets.UTF_8);
         int id = sent - 1;
         var accumulator = accumulators.get(p);
-        int alone = (int) RecordBatchBuilder.sizeBytesOfOne(null, value, List.of());
+        int singleBatchBytes =
+                (int) RecordBatchBuilder.singleRecordBatchBytes(null, value, List.of());
         while (!accumulator.tryAppend(1_000, null, value, List.of(), id)) {
-            accumulator.offerMemory(new byte[accumulator.memoryWanted(alone)], alone, nowNs, 0);
+            accumulator.offerBuffer(
+                    new byte[accumulator.requiredBufferBytes(singleBatchBytes)],
+                    singleBatchBytes,
+                    nowNs,
+                    0);
         }
-        in(random.nextInt(400) * MS / (1 + random.nextInt(6)), () -> appendRecords(p, count + 1));
+        schedule(
+                random.nextInt(400) * MS / (1 + random.nextInt(6)),
+                () -> appendRecords(p, count + 1));
     }
 
     private void takeBatches() {
@@ -176,7 +183,7 @@ final class ProducerSimulation {
                     fail(expired, new BatchFailure.TimedOut(false, null));
                     continue;
                 }
-                var batch = core.hasRoom(id) ? accumulators.get(p).poll(nowNs, false) : null;
+                var batch = core.hasCapacity(id) ? accumulators.get(p).poll(nowNs, false) : null;
                 if (batch == null) {
                     break;
                 }
@@ -191,22 +198,22 @@ final class ProducerSimulation {
             switch (effect) {
                 case ProducerEffect.Send<Integer> send -> send(send);
                 case ProducerEffect.OpenStream<Integer> open -> open(open.node(), open.streamId());
-                case ProducerEffect.EndStream<Integer> end ->
+                case ProducerEffect.CloseStream<Integer> end ->
                         streams.get(end.streamId()).isDead = true;
-                case ProducerEffect.TakeIdentity<Integer> take -> takeIdentity(take.last());
+                case ProducerEffect.InitProducerId<Integer> take -> initProducerId(take.last());
                 case ProducerEffect.FindLeaders<Integer> _ -> findLeaders();
                 case ProducerEffect.Displaced<Integer> displaced ->
                         throw new IllegalStateException("no partition is gone: " + displaced);
-                case ProducerEffect.Suspect<Integer> _ -> {
+                case ProducerEffect.ProbeNode<Integer> _ -> {
                     // Packets are lost here one by one, never all of a node's.
                 }
                 case ProducerEffect.Delivered<Integer> done -> {
                     for (int i = 0; i < done.batch().recordCount(); i++) {
-                        var place =
+                        var position =
                                 done.partition().partition()
                                         + "@"
                                         + (done.acknowledgement().baseOffset() + i);
-                        if (delivered.put(done.batch().callback(i), place) != null) {
+                        if (delivered.put(done.batch().callback(i), position) != null) {
                             throw new IllegalStateException(
                                     "delivered twice: " + done.batch().callback(i));
                         }
@@ -229,10 +236,10 @@ final class ProducerSimulation {
     private void open(String node, long streamId) {
         var stream = new SimStream(node);
         streams.put(streamId, stream);
-        if (happens(100)) {
-            in(delayNs(), () -> end(streamId));
+        if (injectFault(100)) {
+            schedule(delayNs(), () -> end(streamId));
         } else {
-            in(
+            schedule(
                     delayNs(),
                     () -> {
                         if (!stream.isDead) {
@@ -262,52 +269,63 @@ final class ProducerSimulation {
             arrivesAtNs = last;
         }
         lastArrivalNs.put(stream.node, arrivesAtNs);
-        queue.add(new Timed(arrivesAtNs, order++, () -> arrive(send, stream, bytes, requestBytes)));
+        queue.add(
+                new ScheduledEvent(
+                        arrivesAtNs, order++, () -> arrive(send, stream, bytes, requestBytes)));
     }
 
     private void arrive(
             ProducerEffect.Send<Integer> send, SimStream stream, byte[] bytes, int requestBytes) {
         int p = send.partition().partition();
-        if (happens(15)) {
-            in(delayNs(), () -> endIfAlive(send.streamId(), stream)); // and the request is lost
+        if (injectFault(15)) {
+            schedule(
+                    delayNs(),
+                    () -> endIfAlive(send.streamId(), stream)); // and the request is lost
             return;
         }
         var cause = new IllegalStateException("simulated");
         if (!leaders[p].equals(stream.node)) {
-            answer(send, stream, new ProduceOutcome.Again(false, true, 0, cause), requestBytes);
-            return;
-        }
-        if (happens(20)) {
-            answer(
+            respond(
                     send,
                     stream,
-                    new ProduceOutcome.Again(false, false, random.nextInt(20), cause),
+                    new ProduceAttemptResult.Retry(false, true, 0, cause),
                     requestBytes);
             return;
         }
-        if (happens(5)) {
-            answer(send, stream, new ProduceOutcome.Refused(cause), requestBytes);
+        if (injectFault(20)) {
+            respond(
+                    send,
+                    stream,
+                    new ProduceAttemptResult.Retry(false, false, random.nextInt(20), cause),
+                    requestBytes);
             return;
         }
-        ProduceOutcome outcome;
+        if (injectFault(5)) {
+            respond(send, stream, new ProduceAttemptResult.Rejected(cause), requestBytes);
+            return;
+        }
+        ProduceAttemptResult outcome;
         try {
             var appended = logs.get(p).append(bytes);
             outcome =
-                    new ProduceOutcome.Accepted(
-                            new Acknowledgement(
-                                    appended.baseOffset(), 0, 3, List.of(), List.of(), -1));
-        } catch (FakePartition.RefusedException e) {
+                    new ProduceAttemptResult.Accepted(
+                            new ProduceAck(appended.baseOffset(), 0, 3, List.of(), List.of(), -1));
+        } catch (FakePartition.RejectedException e) {
             outcome =
                     e.getMessage().equals("PRODUCER_FENCED")
-                            ? new ProduceOutcome.Fenced(cause)
-                            : new ProduceOutcome.OutOfSequence(cause);
+                            ? new ProduceAttemptResult.Fenced(cause)
+                            : new ProduceAttemptResult.OutOfSequence(cause);
         }
-        if (happens(15)) {
-            in(delayNs(), () -> endIfAlive(send.streamId(), stream));
-        } else if (happens(15) && outcome instanceof ProduceOutcome.Accepted) {
-            answer(send, stream, new ProduceOutcome.Again(true, false, 0, cause), requestBytes);
-        } else if (!happens(5)) {
-            answer(send, stream, outcome, requestBytes);
+        if (injectFault(15)) {
+            schedule(delayNs(), () -> endIfAlive(send.streamId(), stream));
+        } else if (injectFault(15) && outcome instanceof ProduceAttemptResult.Accepted) {
+            respond(
+                    send,
+                    stream,
+                    new ProduceAttemptResult.Retry(true, false, 0, cause),
+                    requestBytes);
+        } else if (!injectFault(5)) {
+            respond(send, stream, outcome, requestBytes);
         }
     }
 
@@ -317,18 +335,18 @@ final class ProducerSimulation {
         }
     }
 
-    private void answer(
+    private void respond(
             ProducerEffect.Send<Integer> send,
             SimStream stream,
-            ProduceOutcome outcome,
+            ProduceAttemptResult outcome,
             int creditBytes) {
-        in(
+        schedule(
                 delayNs(),
                 () -> {
                     if (!stream.isDead) {
                         stream.creditBytes += creditBytes;
                         perform(
-                                core.onAnswer(
+                                core.onResponse(
                                         send.streamId(),
                                         send.requestId(),
                                         outcome,
@@ -338,9 +356,9 @@ final class ProducerSimulation {
                 });
     }
 
-    private void takeIdentity(ProducerIdentity last) {
-        if (happens(100)) {
-            in(delayNs(), () -> perform(core.onIdentityRefused(null, nowNs)));
+    private void initProducerId(ProducerIdAndEpoch last) {
+        if (injectFault(100)) {
+            schedule(delayNs(), () -> perform(core.onIdentityFailed(null, nowNs)));
             return;
         }
         boolean isStale =
@@ -348,11 +366,11 @@ final class ProducerSimulation {
                         && (last.producerId() != lastProducerId
                                 || last.producerEpoch() != lastEpoch);
         if (isStale) {
-            in(
+            schedule(
                     delayNs(),
                     () ->
                             perform(
-                                    core.onIdentityRefused(
+                                    core.onIdentityFailed(
                                             new IllegalStateException("stale"), nowNs)));
             return;
         }
@@ -361,24 +379,24 @@ final class ProducerSimulation {
             lastEpoch = 0;
         } else {
             lastEpoch++;
-            epochsGiven++;
+            epochBumps++;
         }
-        var given = new ProducerIdentity(lastProducerId, (short) lastEpoch);
-        if (happens(100)) {
-            in(
+        var identity = new ProducerIdAndEpoch(lastProducerId, (short) lastEpoch);
+        if (injectFault(100)) {
+            schedule(
                     delayNs(),
                     () ->
                             perform(
-                                    core.onIdentityRefused(
+                                    core.onIdentityFailed(
                                             null, nowNs))); // given, but the answer is lost
         } else {
-            in(delayNs(), () -> perform(core.onIdentity(given, nowNs)));
+            schedule(delayNs(), () -> perform(core.onIdentity(identity, nowNs)));
         }
     }
 
     private void findLeaders() {
-        if (happens(200)) {
-            in(delayNs(), () -> perform(core.onLeadersUnknown("t", null, nowNs)));
+        if (injectFault(200)) {
+            schedule(delayNs(), () -> perform(core.onLeadersUnknown("t", null, nowNs)));
             return;
         }
         var seen = leaders.clone();
@@ -386,6 +404,6 @@ final class ProducerSimulation {
         for (int p = 0; p < PARTITIONS; p++) {
             known.put(new TopicPartition("t", p), seen[p]);
         }
-        in(delayNs(), () -> perform(core.onLeaders("t", known, true, nowNs)));
+        schedule(delayNs(), () -> perform(core.onLeaders("t", known, true, nowNs)));
     }
 }

@@ -19,10 +19,10 @@ class ProducerSimulationTest {
     private static final int SEEDS = Integer.getInteger("sim.seeds", 400);
 
     @Test
-    void whatIsDeliveredIsStoredOnceInOrderWhereItWasSaidAndNothingElseIsStoredTwice() {
+    void storesRecordsOnceInOrderAtAcknowledgedOffsets() {
         int delivered = 0;
         int unknown = 0;
-        int refused = 0;
+        int rejected = 0;
         int newEpochs = 0;
         for (int seed = 0; seed < SEEDS; seed++) {
             var run = new ProducerSimulation(seed);
@@ -33,18 +33,18 @@ class ProducerSimulationTest {
                 throw new AssertionError("seed " + seed, e);
             }
             delivered += run.delivered.size();
-            refused +=
+            rejected +=
                     (int)
                             run.failed.values().stream()
-                                    .filter(failure -> failure instanceof BatchFailure.Refused)
+                                    .filter(failure -> failure instanceof BatchFailure.Rejected)
                                     .count();
             unknown += run.failed.size();
-            newEpochs += run.epochsGiven;
+            newEpochs += run.epochBumps;
         }
         // The faults did happen.
         assertThat(delivered).isGreaterThan(SEEDS * 100);
-        assertThat(unknown - refused).isGreaterThan(SEEDS / 10);
-        assertThat(refused).isGreaterThan(SEEDS / 2);
+        assertThat(unknown - rejected).isGreaterThan(SEEDS / 10);
+        assertThat(rejected).isGreaterThan(SEEDS / 2);
         assertThat(newEpochs).isGreaterThan(SEEDS / 2);
     }
 
@@ -69,13 +69,13 @@ class ProducerSimulationTest {
             }
         }
         run.delivered.forEach(
-                (value, place) ->
-                        assertThat(offsets.get(value)).as("record %d", value).isEqualTo(place));
+                (value, position) ->
+                        assertThat(offsets.get(value)).as("record %d", value).isEqualTo(position));
         var stored = new HashSet<>(offsets.keySet());
         for (Map.Entry<Integer, BatchFailure> entry : run.failed.entrySet()) {
             boolean mayBeStored =
                     switch (entry.getValue()) {
-                        case BatchFailure.Refused _ -> false;
+                        case BatchFailure.Rejected _ -> false;
                         case BatchFailure.TimedOut timedOut -> timedOut.isOutcomeUnknown();
                         case BatchFailure.OutcomeUnknown _ -> true;
                     };
@@ -86,7 +86,7 @@ class ProducerSimulationTest {
     }
 
     @Test
-    void theSameSeedGivesTheSameEffects() {
+    void sameSeedProducesSameEffects() {
         var one = new ProducerSimulation(42);
         var two = new ProducerSimulation(42);
         one.run();

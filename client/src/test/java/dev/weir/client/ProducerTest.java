@@ -59,7 +59,7 @@ class ProducerTest {
     }
 
     @Test
-    void recordsAreStoredInOrderAndEachIsToldItsOffset() throws Exception {
+    void storesRecordsInOrderAndReportsOffsets() throws Exception {
         try (var producer = client.producer(QUICK)) {
             var receipts = send(producer, "t", 5_000);
 
@@ -76,7 +76,7 @@ class ProducerTest {
 
     @ParameterizedTest
     @EnumSource(Compression.class)
-    void everyCodecArrives(Compression codec) {
+    void supportsEveryCompressionCodec(Compression codec) {
         try (var producer = client.producer(QUICK.withCompression(codec))) {
             send(producer, "t", 2_000);
             assertThat(producer.flush(LONG)).isTrue();
@@ -88,10 +88,13 @@ class ProducerTest {
     }
 
     @Test
-    void aBatchWhoseAnswerIsLostIsSentAgainUnderTheSameSequence() throws Exception {
+    void resendsBatchWithSameSequenceAfterLostResponse() throws Exception {
         var count = new AtomicInteger();
         node.reaction =
-                _ -> count.incrementAndGet() == 3 ? Reaction.APPEND_THEN_CUT : Reaction.ACCEPT;
+                _ ->
+                        count.incrementAndGet() == 3
+                                ? Reaction.APPEND_THEN_DISCONNECT
+                                : Reaction.ACCEPT;
         try (var producer = client.producer(QUICK)) {
             var receipts = send(producer, "t", 2_000);
             assertThat(producer.flush(LONG)).isTrue();
@@ -100,8 +103,8 @@ class ProducerTest {
             }
         }
         assertThat(node.partition("t", 0).values()).isEqualTo(numbers(2_000));
-        assertThat(node.seen).extracting(FakeNode.Seen::epoch).containsOnly(0);
-        assertThat(new HashSet<>(node.seen)).hasSizeLessThan(node.seen.size());
+        assertThat(node.received).extracting(FakeNode.ReceivedRequest::epoch).containsOnly(0);
+        assertThat(new HashSet<>(node.received)).hasSizeLessThan(node.received.size());
     }
 
     @Test
@@ -129,21 +132,23 @@ class ProducerTest {
     }
 
     @Test
-    void laterBatchesFollowARefusedOneInTheOriginalOrder() {
+    void preservesOrderAcrossRetriableErrors() {
         var count = new AtomicInteger();
-        node.reaction = _ -> count.incrementAndGet() % 7 == 2 ? Reaction.NOT_NOW : Reaction.ACCEPT;
+        node.reaction =
+                _ -> count.incrementAndGet() % 7 == 2 ? Reaction.RETRIABLE_ERROR : Reaction.ACCEPT;
         try (var producer = client.producer(QUICK)) {
             send(producer, "t", 5_000);
             assertThat(producer.flush(LONG)).isTrue();
         }
         assertThat(node.partition("t", 0).values()).isEqualTo(numbers(5_000));
-        assertThat(node.seen).extracting(FakeNode.Seen::epoch).containsOnly(0);
+        assertThat(node.received).extracting(FakeNode.ReceivedRequest::epoch).containsOnly(0);
     }
 
     @Test
-    void nothingIsLostDoubledOrReorderedWhenTheNodeIsKilledAndStartedAgain() throws Exception {
+    void noLossDuplicationOrReorderingAcrossNodeRestarts() throws Exception {
         int records = 60_000;
-        try (var producer = client.producer(QUICK.withMemoryBytes(2L << 20).withMaxBlock(LONG))) {
+        try (var producer =
+                client.producer(QUICK.withBufferMemoryBytes(2L << 20).withMaxBlock(LONG))) {
             var killer = Thread.ofPlatform().start(() -> killAndRestart(records));
             var receipts = new ArrayList<CompletableFuture<Receipt>>();
             for (int i = 0; i < records; i++) {
@@ -174,14 +179,14 @@ class ProducerTest {
     }
 
     @Test
-    void aNodeThatForgotTheProducerGetsANewEpoch() throws Exception {
+    void bumpsEpochWhenNodeLostProducerState() throws Exception {
         try (var producer = client.producer(QUICK)) {
             assertThat(
                             producer.send(ProducerRecord.ofUtf8("t", "0"))
                                     .get(30, TimeUnit.SECONDS)
                                     .offset())
                     .isZero();
-            node.partition("t", 0).forgetProducers();
+            node.partition("t", 0).clearProducerState();
 
             assertThat(
                             producer.send(ProducerRecord.ofUtf8("t", "1"))
@@ -189,14 +194,18 @@ class ProducerTest {
                                     .offset())
                     .isEqualTo(1);
         }
-        assertThat(node.seen).extracting(FakeNode.Seen::epoch).containsExactly(0, 0, 1);
-        assertThat(node.seen).extracting(FakeNode.Seen::baseSequence).containsExactly(0, 1, 0);
+        assertThat(node.received)
+                .extracting(FakeNode.ReceivedRequest::epoch)
+                .containsExactly(0, 0, 1);
+        assertThat(node.received)
+                .extracting(FakeNode.ReceivedRequest::baseSequence)
+                .containsExactly(0, 1, 0);
     }
 
     @Test
-    void aBatchThatIsRefusedForGoodFailsAloneAndTheNextGoOn() throws Exception {
+    void fatalErrorFailsOnlyThatBatch() throws Exception {
         var count = new AtomicInteger();
-        node.reaction = _ -> count.incrementAndGet() == 2 ? Reaction.NEVER : Reaction.ACCEPT;
+        node.reaction = _ -> count.incrementAndGet() == 2 ? Reaction.FATAL_ERROR : Reaction.ACCEPT;
         try (var producer =
                 client.producer(
                         ProducerConfig.DEFAULT.withBatchBytes(1_024).withLinger(Duration.ZERO))) {
@@ -209,7 +218,7 @@ class ProducerTest {
             assertThat(receipts.get(1))
                     .failsWithin(Duration.ZERO)
                     .withThrowableOfType(ExecutionException.class)
-                    .withCauseInstanceOf(ClientException.Refused.class)
+                    .withCauseInstanceOf(ClientException.Rejected.class)
                     .satisfies(
                             e ->
                                     assertThat(((ClientException) e.getCause()).reason())
@@ -221,7 +230,7 @@ class ProducerTest {
     }
 
     @Test
-    void creditIsNeverOverrun() {
+    void neverExceedsCredit() {
         node.creditBytes = 300_000;
         try (var producer =
                 client.producer(
@@ -239,12 +248,12 @@ class ProducerTest {
     }
 
     @Test
-    void sendingWaitsForMemoryAndThenFails() {
+    void sendBlocksThenFailsWhenBufferIsFull() {
         node.reaction = _ -> Reaction.IGNORE;
         long limitBytes = 2L << 20;
         var config =
                 ProducerConfig.DEFAULT
-                        .withMemoryBytes(limitBytes)
+                        .withBufferMemoryBytes(limitBytes)
                         .withMaxBlock(Duration.ofMillis(150));
         var producer = client.producer(config);
         assertThatThrownBy(
@@ -255,13 +264,13 @@ class ProducerTest {
                                         .isLessThanOrEqualTo(limitBytes);
                             }
                         })
-                .isInstanceOf(ClientException.MemoryExhausted.class);
+                .isInstanceOf(ClientException.BufferExhausted.class);
         assertThat(producer.close(Duration.ofMillis(10))).isFalse();
         assertThat(producer.usedMemoryBytes()).isZero();
     }
 
     @Test
-    void recordsThatNobodyAnswersFailAfterTheDeliveryTimeout() {
+    void unacknowledgedRecordsFailAfterDeliveryTimeout() {
         node.reaction = _ -> Reaction.IGNORE;
         var config = QUICK.withDeliveryTimeout(Duration.ofMillis(300));
         try (var producer = client.producer(config)) {
@@ -279,7 +288,7 @@ class ProducerTest {
     }
 
     @Test
-    void recordsThatWereNeverSentFailWithThatKnowledge() throws Exception {
+    void unsentRecordsTimeOutWithKnownOutcome() throws Exception {
         var config = QUICK.withDeliveryTimeout(Duration.ofMillis(300));
         try (var producer = client.producer(config)) {
             producer.send(ProducerRecord.ofUtf8("t", "0")).get(30, TimeUnit.SECONDS);
@@ -301,22 +310,23 @@ class ProducerTest {
     }
 
     @Test
-    void anUnknownTopicIsRefusedWithTheServersReason() {
+    void rejectsUnknownTopicWithServerReason() {
         try (var producer = client.producer(QUICK)) {
             assertThatThrownBy(() -> producer.send(ProducerRecord.ofUtf8("missing", "x")))
                     .isInstanceOfSatisfying(
-                            ClientException.Refused.class,
+                            ClientException.Rejected.class,
                             e -> {
                                 assertThat(e.reason()).isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
                                 assertThat(e.metadata()).containsEntry("who", "fake");
                             });
-            assertThatThrownBy(() -> producer.send(ProducerRecord.ofUtf8("t", "x").toPartition(9)))
-                    .isInstanceOf(ClientException.Refused.class);
+            assertThatThrownBy(
+                            () -> producer.send(ProducerRecord.ofUtf8("t", "x").withPartition(9)))
+                    .isInstanceOf(ClientException.Rejected.class);
         }
     }
 
     @Test
-    void aRecordThatFitsNoBatchIsRefusedAndALargeOneGetsItsOwn() throws Exception {
+    void rejectsOversizedRecordAndBatchesLargeOneAlone() throws Exception {
         try (var producer = client.producer(QUICK)) {
             assertThatThrownBy(
                             () ->
@@ -334,7 +344,7 @@ class ProducerTest {
     }
 
     @Test
-    void keysGoWhereTheHashSaysAndKeylessRecordsSpread() {
+    void partitionsByKeyHashAndSpreadsKeylessRecords() {
         try (var producer = client.producer(QUICK)) {
             for (int i = 0; i < 3_000; i++) {
                 var key = bytes("key" + i);
@@ -354,7 +364,7 @@ class ProducerTest {
     }
 
     @Test
-    void inTurnEveryPartitionOfATopicGetsAsMany() {
+    void roundRobinDistributesRecordsEvenly() {
         var config = QUICK.withPartitioner(Partitioner.roundRobin());
         try (var producer = client.producer(config)) {
             for (int i = 0; i < 60; i++) {
@@ -367,7 +377,7 @@ class ProducerTest {
     }
 
     @Test
-    void aFunctionChoosesThePartitionOrLeavesItToTheProducer() {
+    void customPartitionerChoosesOrDefersToProducer() {
         Partitioner lastForVip =
                 (record, count) ->
                         Arrays.equals(record.key(), bytes("vip")) ? count - 1 : Partitioner.ANY;
@@ -382,10 +392,10 @@ class ProducerTest {
     }
 
     @Test
-    void aPartitionThatIsNotThereIsRefused() {
+    void rejectsNonexistentPartitionFromPartitioner() {
         try (var producer = client.producer(QUICK.withPartitioner((_, count) -> count))) {
             assertThatThrownBy(() -> producer.send(ProducerRecord.ofUtf8("six", "v")))
-                    .isInstanceOf(ClientException.Refused.class)
+                    .isInstanceOf(ClientException.Rejected.class)
                     .hasMessage("topic six has no partition that the partitioner chose");
         }
     }
@@ -394,7 +404,7 @@ class ProducerTest {
     @EnumSource(
             value = Acks.class,
             names = {"LEADER", "NONE"})
-    void weakerAcksWorkToo(Acks acks) throws Exception {
+    void deliversWithAcksLeaderAndNone(Acks acks) throws Exception {
         var config = QUICK.withAcks(acks).withIdempotent(false);
         try (var producer = client.producer(config)) {
             var receipts = send(producer, "t", 3_000);
@@ -404,11 +414,13 @@ class ProducerTest {
             assertThat(node.partition("t", 0).endOffset()).isEqualTo(3_000);
         }
         assertThat(node.partition("t", 0).values()).isEqualTo(numbers(3_000));
-        assertThat(node.seen).extracting(FakeNode.Seen::producerId).containsOnly(-1L);
+        assertThat(node.received)
+                .extracting(FakeNode.ReceivedRequest::producerId)
+                .containsOnly(-1L);
     }
 
     @Test
-    void aClosedProducerTakesNothing() {
+    void closeFlushesAndRejectsLaterSends() {
         var producer = client.producer(QUICK);
         send(producer, "t", 10);
         assertThat(producer.close(LONG)).isTrue();
@@ -419,43 +431,43 @@ class ProducerTest {
     }
 
     @Test
-    void aTopicThatIsGoneIsNotAskedForWithEveryConnectionThatComesBack() throws Exception {
+    void stopsRefreshingDeletedTopicOnReconnect() throws Exception {
         int reconnects = 6;
         node.createTopic("gone", 1);
         try (var producer = client.producer(QUICK)) {
-            sendThroughALookup(producer, "gone");
-            sendThroughALookup(producer, "t");
+            sendWithLeaderLookup(producer, "gone");
+            sendWithLeaderLookup(producer, "t");
             node.topics.remove("gone");
-            long before = asked("gone");
+            long before = describeCount("gone");
 
             for (int i = 0; i < reconnects; i++) {
-                long known = asked("t");
+                long known = describeCount("t");
                 node.kill();
                 node.start();
-                while (asked("t") == known) {
+                while (describeCount("t") == known) {
                     Thread.onSpinWait();
                 }
                 send(producer, "t", 1).getFirst().get();
             }
 
-            assertThat(asked("gone") - before).isBetween(1L, reconnects / 2L);
+            assertThat(describeCount("gone") - before).isBetween(1L, reconnects / 2L);
             assertThatThrownBy(() -> send(producer, "gone", 1))
-                    .isInstanceOf(ClientException.Refused.class);
+                    .isInstanceOf(ClientException.Rejected.class);
             node.createTopic("gone", 1);
             assertThat(send(producer, "gone", 1).getFirst().get().offset()).isZero();
         }
     }
 
     /// The node refuses the first record, so that the producer asks who leads.
-    private void sendThroughALookup(Producer producer, String topic) throws Exception {
-        var isRefused = new AtomicBoolean();
+    private void sendWithLeaderLookup(Producer producer, String topic) throws Exception {
+        var isRejected = new AtomicBoolean();
         node.reaction =
-                _ -> isRefused.compareAndSet(false, true) ? Reaction.NOT_LEADER : Reaction.ACCEPT;
+                _ -> isRejected.compareAndSet(false, true) ? Reaction.NOT_LEADER : Reaction.ACCEPT;
         send(producer, topic, 1).getFirst().get();
         node.reaction = _ -> Reaction.ACCEPT;
     }
 
-    private long asked(String topic) {
+    private long describeCount(String topic) {
         return node.describedNames.stream().filter(topic::equals).count();
     }
 

@@ -42,30 +42,30 @@ class ProducerThreadTest {
     }
 
     @Test
-    void aCallbackThatBlocksHoldsUpNoOtherProducer() throws Exception {
+    void blockingCallbackDoesNotBlockOtherProducers() throws Exception {
         // Given a producer whose callback waits
-        var isIn = new CountDownLatch(1);
-        var mayLeave = new CountDownLatch(1);
+        var entered = new CountDownLatch(1);
+        var release = new CountDownLatch(1);
         try (var blocked = client.producer(QUICK);
                 var other = client.producer(QUICK)) {
             blocked.send(
                     ProducerRecord.ofUtf8("t", "a"),
                     (_, _) -> {
-                        isIn.countDown();
-                        awaitQuietly(mayLeave);
+                        entered.countDown();
+                        awaitQuietly(release);
                     });
-            assertThat(isIn.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(entered.await(30, TimeUnit.SECONDS)).isTrue();
 
             // Then another one goes on
             var receipt = other.send(ProducerRecord.ofUtf8("t", "b")).get(30, TimeUnit.SECONDS);
 
             assertThat(receipt.offset()).isEqualTo(1);
-            mayLeave.countDown();
+            release.countDown();
         }
     }
 
     @Test
-    void aCallbackMayCloseTheProducer() {
+    void callbackCanCloseProducer() {
         var isClosed = new CompletableFuture<Boolean>();
         var producer = client.producer(QUICK);
         producer.send(
@@ -81,14 +81,14 @@ class ProducerThreadTest {
     }
 
     @Test
-    void whatAnOpenProducerHasLeftFailsWhenItsClientCloses() {
+    void closingClientFailsPendingRecords() {
         node.reaction = _ -> Reaction.IGNORE;
         var producer = client.producer(QUICK);
-        var unanswered = producer.send(ProducerRecord.ofUtf8("t", "a"));
+        var pending = producer.send(ProducerRecord.ofUtf8("t", "a"));
 
         client.close();
 
-        assertThat(unanswered)
+        assertThat(pending)
                 .failsWithin(LONG)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(ClientException.Closed.class);

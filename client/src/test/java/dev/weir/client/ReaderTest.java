@@ -64,7 +64,7 @@ class ReaderTest {
     }
 
     @Test
-    void latestSeesOnlyWhatComesAfter() {
+    void latestReadsOnlyNewRecords() {
         append(0, 50);
         try (var reader = reader(StartPosition.LATEST)) {
             assertThat(reader.poll(Duration.ofMillis(1))).isEmpty();
@@ -78,7 +78,7 @@ class ReaderTest {
     }
 
     @Test
-    void goesOnAtTheNextOffsetAfterTheConnectionBroke() {
+    void resumesAtNextOffsetAfterDisconnect() {
         append(0, 3_000);
         try (var reader = client.reader(new ReaderConfig(4_000, 1_000))) {
             reader.assign(T, StartPosition.EARLIEST);
@@ -87,7 +87,7 @@ class ReaderTest {
             while (values.size() < 3_000) {
                 reader.poll(LONG).forEach(record -> values.add(text(record)));
                 if (++polls % 50 == 0) {
-                    node.fetch.cutAll();
+                    node.fetch.disconnectAll();
                 }
             }
             assertThat(values).isEqualTo(numbers(0, 3_000));
@@ -95,7 +95,7 @@ class ReaderTest {
     }
 
     @Test
-    void goesOnAfterTheNodeWasKilledAndStartedAgain() throws Exception {
+    void resumesAfterNodeRestart() throws Exception {
         append(0, 500);
         try (var reader = reader(StartPosition.EARLIEST)) {
             assertThat(values(reader, 500)).hasSize(500);
@@ -109,14 +109,14 @@ class ReaderTest {
     }
 
     @Test
-    void neverHasMoreOnItsWayThanItGranted() {
+    void outstandingBytesStayWithinCredit() {
         append(0, 20_000);
         long creditBytes = 50_000;
         try (var reader = client.reader(new ReaderConfig(creditBytes, 1_000))) {
             reader.assign(T, StartPosition.EARLIEST);
             assertThat(values(reader, 20_000)).hasSize(20_000);
         }
-        assertThat(node.fetch.outstandingMax).isBetween(creditBytes / 2, creditBytes + 2_000);
+        assertThat(node.fetch.maxOutstandingBytes).isBetween(creditBytes / 2, creditBytes + 2_000);
     }
 
     @Test
@@ -132,12 +132,12 @@ class ReaderTest {
     }
 
     @Test
-    void anOffsetOutOfRangeIsRefusedAndNoLongerAssigned() {
+    void outOfRangeOffsetFailsAndUnassignsPartition() {
         append(0, 10);
         try (var reader = reader(StartPosition.at(11))) {
             assertThatThrownBy(() -> values(reader, 1))
                     .isInstanceOfSatisfying(
-                            ClientException.Refused.class,
+                            ClientException.Rejected.class,
                             e -> assertThat(e.reason()).isEqualTo("OFFSET_OUT_OF_RANGE"));
             assertThat(reader.poll(Duration.ofMillis(1))).isEmpty();
             assertThatThrownBy(() -> reader.position(T))
@@ -146,9 +146,9 @@ class ReaderTest {
     }
 
     @Test
-    void aDamagedBatchIsReportedAndReadAgain() {
+    void reportsCorruptBatchAndRefetchesIt() {
         append(0, 30);
-        node.fetch.wire =
+        node.fetch.wireTransform =
                 bytes -> {
                     if (bytes[7] == PER_BATCH) { // base offset 10: the second batch
                         bytes[bytes.length - 1] ^= 1;
@@ -160,15 +160,15 @@ class ReaderTest {
             assertThatThrownBy(() -> values(reader, 1))
                     .isInstanceOf(ClientException.CorruptBatch.class);
             assertThat(reader.position(T)).hasValue(10);
-            node.fetch.wire = bytes -> bytes;
+            node.fetch.wireTransform = bytes -> bytes;
 
             assertThat(values(reader, 20)).isEqualTo(numbers(10, 30));
         }
     }
 
     @Test
-    void readingStandsBeforeABatchThatCannotBeDecodedUntilTheProgramGoesPastIt() {
-        appendADamagedBatchAt10();
+    void stopsAtUndecodableBatchUntilSeek() {
+        appendCorruptBatchAt10();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(T, StartPosition.EARLIEST);
             assertThat(values(reader, 10)).hasSize(10);
@@ -190,9 +190,9 @@ class ReaderTest {
     }
 
     @Test
-    void aReaderThatSkipsDamagedBatchesCountsThemAndReadsOn() {
-        appendADamagedBatchAt10();
-        node.fetch.wire =
+    void skipCorruptCountsBatchesAndContinues() {
+        appendCorruptBatchAt10();
+        node.fetch.wireTransform =
                 bytes -> {
                     if (bytes[7] == 11) { // base offset 11: the batch after it
                         bytes[bytes.length - 1] ^= 1;
@@ -208,9 +208,9 @@ class ReaderTest {
     }
 
     @Test
-    void recordsBeforeTheDamageAreGivenAndThePositionIsAtTheDamage() {
+    void returnsRecordsBeforeCorruptionAndStopsThere() {
         append(0, 10);
-        node.partition("t", 0).append(DamagedBatches.withRecords(10, 6));
+        node.partition("t", 0).append(CorruptBatchFixtures.withRecords(10, 6));
         try (var reader = reader(StartPosition.EARLIEST)) {
             assertThat(values(reader, 16)).hasSize(16);
             assertThat(reader.position(T)).hasValue(16);
@@ -220,14 +220,14 @@ class ReaderTest {
         }
     }
 
-    private void appendADamagedBatchAt10() {
+    private void appendCorruptBatchAt10() {
         append(0, 10);
-        node.partition("t", 0).append(DamagedBatches.withRecords(1, 0));
+        node.partition("t", 0).append(CorruptBatchFixtures.withRecords(1, 0));
         append(11, 21);
     }
 
     @Test
-    void batchesAreHandedOutAsTheyAreStored() {
+    void pollBatchReturnsStoredBytes() {
         append(0, 30);
         try (var reader = reader(StartPosition.at(5))) {
             var batch = reader.pollBatch(LONG).orElseThrow();
@@ -239,7 +239,7 @@ class ReaderTest {
     }
 
     @Test
-    void aShortPauseFetchesNothingAgain() {
+    void shortPauseDoesNotRefetch() {
         append(0, 1_000);
         appendTo(node.partition("t", 1), 5_000, 5_100);
         try (var reader = reader(StartPosition.EARLIEST)) {
@@ -257,7 +257,7 @@ class ReaderTest {
     }
 
     @Test
-    void aLongPauseKeepsLittleAndGoesOnWhereItWas() {
+    void longPauseBoundsBufferingAndResumesAtPosition() {
         append(0, 3_000);
         var config = new ReaderConfig(4_000, 1_000);
         try (var reader = client.reader(config)) {
@@ -275,22 +275,22 @@ class ReaderTest {
     }
 
     @Test
-    void endOffsetsAreAskedNow() {
+    void endOffsetsQueriesLeaders() {
         append(0, 40);
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             assertThat(reader.endOffsets(List.of(T, new TopicPartition("t", 1))))
                     .isEqualTo(Map.of(T, 40L, new TopicPartition("t", 1), 0L));
-            assertThat(reader.offsetOf(T, StartPosition.EARLIEST)).isZero();
+            assertThat(reader.offsetFor(T, StartPosition.EARLIEST)).isZero();
         }
     }
 
     @Test
-    void anUnknownTopicIsRefused() {
+    void rejectsUnknownTopic() {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition("missing", 0), StartPosition.EARLIEST);
             assertThatThrownBy(() -> reader.poll(LONG))
                     .isInstanceOfSatisfying(
-                            ClientException.Refused.class,
+                            ClientException.Rejected.class,
                             e -> assertThat(e.reason()).isEqualTo("UNKNOWN_TOPIC_OR_PARTITION"));
         }
     }
@@ -332,7 +332,7 @@ class ReaderTest {
         return values;
     }
 
-    private static String text(FetchedRecord record) {
+    private static String text(ConsumerRecord record) {
         return new String(record.record().valueBytes(), StandardCharsets.UTF_8);
     }
 

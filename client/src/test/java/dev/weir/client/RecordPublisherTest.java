@@ -24,8 +24,8 @@ class RecordPublisherTest {
 
     private static final int RECORDS = 100;
 
-    private final FakeGroup group = new FakeGroup(0);
-    private final Taker taker = new Taker();
+    private final FakeGroupCoordinator group = new FakeGroupCoordinator(0);
+    private final RecordingSubscriber subscriber = new RecordingSubscriber();
     private FakeNode node;
     private WeirClient client;
     private RecordPublisher publisher;
@@ -51,89 +51,89 @@ class RecordPublisherTest {
     }
 
     @Test
-    void aSubscriberGetsAsManyRecordsAsItAskedFor() throws Exception {
-        publisher.subscribe(taker);
+    void deliversOnlyRequestedRecords() throws Exception {
+        publisher.subscribe(subscriber);
 
-        taker.subscription.request(2);
-        taker.subscription.request(1);
+        subscriber.subscription.request(2);
+        subscriber.subscription.request(1);
 
-        assertThat(taker.take(3)).isEqualTo(numbers(0, 3));
+        assertThat(subscriber.take(3)).isEqualTo(numbers(0, 3));
         publisher.close();
-        assertThat(taker.signals).containsExactly("complete");
+        assertThat(subscriber.signals).containsExactly("complete");
     }
 
     @Test
-    void whatItTookIsCommittedAtTheEnd() throws Exception {
-        publisher.subscribe(taker);
+    void commitsDeliveredRecordsOnClose() throws Exception {
+        publisher.subscribe(subscriber);
 
-        taker.subscription.request(Long.MAX_VALUE);
-        taker.subscription.request(Long.MAX_VALUE);
+        subscriber.subscription.request(Long.MAX_VALUE);
+        subscriber.subscription.request(Long.MAX_VALUE);
 
-        assertThat(taker.take(RECORDS)).isEqualTo(numbers(0, RECORDS));
+        assertThat(subscriber.take(RECORDS)).isEqualTo(numbers(0, RECORDS));
         publisher.close();
         assertThat(group.committed).containsEntry(0, (long) RECORDS);
     }
 
     @Test
-    void onlyWhatItTookBeforeItCancelledIsCommitted() throws Exception {
-        publisher.subscribe(taker);
-        taker.subscription.request(3);
-        taker.take(3);
+    void commitsOnlyRecordsDeliveredBeforeCancel() throws Exception {
+        publisher.subscribe(subscriber);
+        subscriber.subscription.request(3);
+        subscriber.take(3);
 
-        taker.subscription.cancel();
+        subscriber.subscription.cancel();
 
         publisher.close();
-        assertThat(taker.signals).isEmpty();
+        assertThat(subscriber.signals).isEmpty();
         assertThat(group.committed).containsEntry(0, 3L);
     }
 
     @Test
-    void aRecordThatItFailedAtIsNotCommitted() throws Exception {
-        taker.failAt = "2";
-        publisher.subscribe(taker);
+    void doesNotCommitRecordThatSubscriberFailedOn() throws Exception {
+        subscriber.failAt = "2";
+        publisher.subscribe(subscriber);
 
-        taker.subscription.request(5);
+        subscriber.subscription.request(5);
 
-        assertThat(taker.take(3)).containsExactly("0", "1", "failed at 2");
+        assertThat(subscriber.take(3)).containsExactly("0", "1", "failed at 2");
         publisher.close();
         assertThat(group.committed).containsEntry(0, 2L);
     }
 
     @Test
-    void aSecondSubscriberIsRefusedAndTheFirstGoesOn() throws Exception {
-        publisher.subscribe(taker);
-        var second = new Taker();
+    void rejectsSecondSubscriber() throws Exception {
+        publisher.subscribe(subscriber);
+        var second = new RecordingSubscriber();
 
         publisher.subscribe(second);
 
         assertThat(second.take(1)).containsExactly("a publisher has one subscriber");
-        taker.subscription.request(1);
-        assertThat(taker.take(1)).containsExactly("0");
+        subscriber.subscription.request(1);
+        assertThat(subscriber.take(1)).containsExactly("0");
     }
 
     @Test
-    void askingForNothingIsAnError() throws Exception {
-        publisher.subscribe(taker);
+    void requestOfZeroSignalsError() throws Exception {
+        publisher.subscribe(subscriber);
 
-        taker.subscription.request(0);
+        subscriber.subscription.request(0);
 
-        assertThat(taker.take(1)).containsExactly("request(0) is not > 0");
+        assertThat(subscriber.take(1)).containsExactly("request(0) is not > 0");
     }
 
     @Test
-    void aGroupThatTurnsItsConsumerAwayIsToldToTheSubscriber() throws Exception {
-        publisher.subscribe(taker);
-        taker.subscription.request(Long.MAX_VALUE);
-        taker.take(RECORDS);
+    void signalsGroupRejectionToSubscriber() throws Exception {
+        publisher.subscribe(subscriber);
+        subscriber.subscription.request(Long.MAX_VALUE);
+        subscriber.take(RECORDS);
 
-        group.refusal = FakeNode.status(Status.Code.PERMISSION_DENIED, "NOT_AUTHORIZED", 0);
-        group.cutAll();
+        group.rejection = FakeNode.status(Status.Code.PERMISSION_DENIED, "NOT_AUTHORIZED", 0);
+        group.disconnectAll();
 
-        assertThat(taker.take(1).getFirst()).contains("NOT_AUTHORIZED");
+        assertThat(subscriber.take(1).getFirst()).contains("NOT_AUTHORIZED");
     }
 
     /// Keeps what it is told: values, messages of errors, and `complete`.
-    private static final class Taker implements Flow.Subscriber<FetchedRecord> {
+    private static final class RecordingSubscriber implements Flow.Subscriber<ConsumerRecord> {
         final BlockingQueue<String> signals = new LinkedBlockingQueue<>();
         Flow.Subscription subscription;
         String failAt = "none";
@@ -144,7 +144,7 @@ class RecordPublisherTest {
         }
 
         @Override
-        public void onNext(FetchedRecord record) {
+        public void onNext(ConsumerRecord record) {
             var value = new String(record.record().valueBytes(), UTF_8);
             if (value.equals(failAt)) {
                 throw new IllegalArgumentException("failed at " + value);

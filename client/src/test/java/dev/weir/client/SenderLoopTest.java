@@ -28,78 +28,78 @@ class SenderLoopTest {
     private static final int BATCH_BYTES = 4 * 1024;
     private static final SendCallback IGNORE = (_, _) -> {};
 
-    private final ProducerTopic.Partition partition =
-            new ProducerTopic.Partition(
+    private final ProducerTopicState.Partition partition =
+            new ProducerTopicState.Partition(
                     new TopicPartition("t", 0),
                     TopicRef.getDefaultInstance(),
                     new PartitionAccumulator.Settings(
                             Compression.NONE, BATCH_BYTES, 0, LONG.toNanos()));
-    private final CompletableFuture<String> taken = new CompletableFuture<>();
-    private final ScheduledExecutorService turns = Executors.newSingleThreadScheduledExecutor();
+    private final CompletableFuture<String> drained = new CompletableFuture<>();
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
     private final SenderLoop loop =
             new SenderLoop(
                     new ProducerCore<>(
                             new ProducerCore.Settings(false, true, 5, LONG.toNanos(), 1)),
-                    new FirstBatch(),
-                    new MemoryPool(1 << 20),
-                    new FlushGate(),
+                    new RecordingTransport(),
+                    new BufferPool(1 << 20),
+                    new FlushBarrier(),
                     true,
-                    turns);
+                    executor);
 
     @BeforeEach
-    void copyARecord() {
+    void lockPartition() {
         partition.lock.lock();
     }
 
     @AfterEach
     void stop() {
-        turns.shutdownNow();
+        executor.shutdownNow();
     }
 
     @Test
-    void aFullBatchIsTakenMeanwhile() {
+    void drainsFullBatchWhilePartitionIsLocked() {
         beginBatch();
         beginBatch();
 
         loop.activate(partition);
 
-        assertThat(taken).succeedsWithin(LONG);
+        assertThat(drained).succeedsWithin(LONG);
     }
 
     @Test
-    void theOpenBatchIsLeftAndTheTurnsGoOnAndAreWantedAgain() {
+    void skipsOpenBatchOfLockedPartitionWithoutBlocking() {
         beginBatch();
 
         loop.activate(partition);
 
         // Then the turn has ended
-        assertThat(CompletableFuture.runAsync(() -> {}, turns)).succeedsWithin(LONG);
-        assertThat(partition.isMissed).isTrue();
-        assertThat(taken).isNotDone();
+        assertThat(CompletableFuture.runAsync(() -> {}, executor)).succeedsWithin(LONG);
+        assertThat(partition.wasSkipped).isTrue();
+        assertThat(drained).isNotDone();
     }
 
     /// The batch before is full from now on.
     private void beginBatch() {
-        partition.accumulator.offerMemory(new byte[BATCH_BYTES], BATCH_BYTES, System.nanoTime(), 0);
+        partition.accumulator.offerBuffer(new byte[BATCH_BYTES], BATCH_BYTES, System.nanoTime(), 0);
         assertThat(partition.accumulator.tryAppend(0, null, new byte[8], List.of(), IGNORE))
                 .isTrue();
     }
 
     /// Hears that the core has a batch: it looks for the leader first.
-    private final class FirstBatch implements SenderLoop.Wire {
+    private final class RecordingTransport implements SenderLoop.Transport {
 
         @Override
-        public void findLeaders(SenderLoop on, String topic) {
-            taken.complete(topic);
+        public void findLeaders(SenderLoop sender, String topic) {
+            drained.complete(topic);
         }
 
         @Override
-        public void send(SenderLoop on, ProducerEffect.Send<SendCallback> send) {
+        public void send(SenderLoop sender, ProducerEffect.Send<SendCallback> send) {
             throw new IllegalStateException("no leader is known");
         }
 
         @Override
-        public void openStream(SenderLoop on, String node, long streamId) {
+        public void openStream(SenderLoop sender, String node, long streamId) {
             throw new IllegalStateException("no leader is known");
         }
 
@@ -109,17 +109,18 @@ class SenderLoopTest {
         }
 
         @Override
-        public void takeIdentity(SenderLoop on, ProducerEffect.TakeIdentity<SendCallback> take) {
+        public void initProducerId(
+                SenderLoop sender, ProducerEffect.InitProducerId<SendCallback> effect) {
             throw new IllegalStateException("not idempotent");
         }
 
         @Override
-        public void suspect(String node) {
+        public void probeNode(String node) {
             throw new IllegalStateException("no node is known");
         }
 
         @Override
-        public void move(ProducerEffect.Displaced<SendCallback> displaced) {
+        public void resendDisplaced(ProducerEffect.Displaced<SendCallback> displaced) {
             throw new IllegalStateException("no partition is gone");
         }
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.weir.api.v1.TopicRef;
-import dev.weir.tour.Tour;
+import dev.weir.samples.DocSamples;
 
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
@@ -35,41 +35,41 @@ class SerdeTest {
 
     @ParameterizedTest
     @MethodSource("valuesOfKafkasTypes")
-    <T> void kafkaReadsWhatIsWrittenAndTheOtherWayRound(
-            Serde<T> serde, org.apache.kafka.common.serialization.Serde<T> kafkas, T value) {
-        var bytes = serde.toBytes(value);
+    <T> void matchesKafkaSerializers(
+            Serde<T> serde, org.apache.kafka.common.serialization.Serde<T> kafkaSerde, T value) {
+        var bytes = serde.serialize(value);
 
-        assertThat(bytes).isEqualTo(kafkas.serializer().serialize("t", value));
-        assertThat(serde.fromBytes(bytes)).isEqualTo(value);
-        assertThat(kafkas.deserializer().deserialize("t", bytes)).isEqualTo(value);
+        assertThat(bytes).isEqualTo(kafkaSerde.serializer().serialize("t", value));
+        assertThat(serde.deserialize(bytes)).isEqualTo(value);
+        assertThat(kafkaSerde.deserializer().deserialize("t", bytes)).isEqualTo(value);
     }
 
     @Test
-    void bytesOfAnotherLengthAreNoNumber() {
-        assertThatThrownBy(() -> Serde.LONG.fromBytes(new byte[4]))
+    void rejectsNumberOfWrongLength() {
+        assertThatThrownBy(() -> Serde.LONG.deserialize(new byte[4]))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("4 bytes where a number has 8");
     }
 
     @Test
-    void messagesOfProtocolBuffersAreTheirOwnBytes() {
+    void protobufSerdeUsesPlainMessageBytes() {
         var serde = Serde.protobuf(TopicRef.parser());
         var message = TopicRef.newBuilder().setName("t").build();
 
-        assertThat(serde.toBytes(message)).isEqualTo(message.toByteArray());
-        assertThat(serde.fromBytes(message.toByteArray())).isEqualTo(message);
-        assertThatThrownBy(() -> serde.fromBytes(new byte[] {7}))
+        assertThat(serde.serialize(message)).isEqualTo(message.toByteArray());
+        assertThat(serde.deserialize(message.toByteArray())).isEqualTo(message);
+        assertThatThrownBy(() -> serde.deserialize(new byte[] {7}))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void aTypeOfOnesOwnTakesTwoFunctions() {
-        var topic = new TypedTopic<>("orders", Serde.LONG, Tour.json());
-        var order = new Tour.Order("lock gate", 2);
+    void supportsCustomSerde() {
+        var topic = new TypedTopic<>("orders", Serde.LONG, DocSamples.json());
+        var order = new DocSamples.Order("lock gate", 2);
 
         var record = topic.record(7L, order);
 
-        assertThat(record.key()).isEqualTo(Serde.LONG.toBytes(7L));
+        assertThat(record.key()).isEqualTo(Serde.LONG.serialize(7L));
         assertThat(record.value()).asString().isEqualTo("{\"item\":\"lock gate\",\"pieces\":2}");
         assertThat(topic.record(null, null).value()).isNull();
     }

@@ -38,18 +38,18 @@ class EcosystemIT {
     private static final int LINES = 3_000;
 
     private Path directory;
-    private Cluster cluster;
+    private ProcessCluster cluster;
     private WeirClient client;
 
     @BeforeAll
-    void startACluster(@TempDir Path home) {
+    void startCluster(@TempDir Path home) {
         directory = home;
-        cluster = Cluster.start(directory.resolve("cluster"), 3);
+        cluster = ProcessCluster.start(directory.resolve("cluster"), 3);
         client = cluster.connect();
     }
 
     @AfterAll
-    void endIt() {
+    void stopCluster() {
         client.close();
         cluster.close();
     }
@@ -64,7 +64,7 @@ class EcosystemIT {
     }
 
     @Test
-    void streamsCountWhatWasWrittenAlsoAfterALeaderIsKilled() throws Exception {
+    void kafkaStreamsCountsAllRecordsAcrossLeaderFailure() throws Exception {
         cluster.createTopic(client, "words", 3);
         cluster.createTopic(client, "counts", 1);
         produce("words");
@@ -95,18 +95,18 @@ class EcosystemIT {
 
         try (var streams = new KafkaStreams(builder.build(), config)) {
             streams.start();
-            Await.until("the first are counted", () -> !counts().isEmpty());
+            AwaitCondition.until("the first are counted", () -> !counts().isEmpty());
             cluster.node(cluster.leader(client, "words", 0)).kill();
             produce("words");
 
-            Await.until(
+            AwaitCondition.until(
                     "all are counted",
                     () ->
                             counts().size() == CUSTOMERS.size()
                                     && counts().values().stream()
                                             .allMatch(n -> n >= 2L * LINES / CUSTOMERS.size()));
         }
-        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNode::start);
+        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNodeProcess::start);
     }
 
     /// The newest count of each.
@@ -114,7 +114,7 @@ class EcosystemIT {
         var partition = new TopicPartition("counts", 0);
         var counts = new HashMap<String, Long>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            long end = reader.offsetOf(partition, StartPosition.LATEST);
+            long end = reader.offsetFor(partition, StartPosition.LATEST);
             reader.assign(partition, StartPosition.EARLIEST);
             for (long next = 0; next < end; ) {
                 for (var record : reader.poll(java.time.Duration.ofSeconds(5))) {
@@ -130,12 +130,12 @@ class EcosystemIT {
     }
 
     @Test
-    void kcatReadsWhatWeirWroteWithEveryCodecAndBack() throws Exception {
+    void kcatProducesWithEveryCodecAndConsumesAllRecords() throws Exception {
         cluster.createTopic(client, "cat", 3);
         produce("cat");
         for (var codec : List.of("gzip", "snappy", "lz4", "zstd")) {
             var file = Files.writeString(directory.resolve(codec), codec + " 1\n" + codec + " 2\n");
-            Shell.run(
+            ShellCommand.run(
                     "kcat",
                     "-b",
                     cluster.bootstrap(),
@@ -149,7 +149,7 @@ class EcosystemIT {
         }
 
         var read =
-                Shell.run(
+                ShellCommand.run(
                         "kcat",
                         "-b",
                         cluster.bootstrap(),
@@ -165,7 +165,7 @@ class EcosystemIT {
     }
 
     @Test
-    void pythonsConfluentClientSharesAGroup() throws Exception {
+    void pythonConfluentClientConsumesAndCommitsInGroup() throws Exception {
         cluster.createTopic(client, "python", 3);
         produce("python");
         var program =
@@ -183,7 +183,13 @@ class EcosystemIT {
                 print(seen)
                 """;
 
-        assertThat(Shell.run("python3", "-c", program, cluster.bootstrap(), String.valueOf(LINES)))
+        assertThat(
+                        ShellCommand.run(
+                                "python3",
+                                "-c",
+                                program,
+                                cluster.bootstrap(),
+                                String.valueOf(LINES)))
                 .contains(String.valueOf(LINES));
         assertThat(client.admin().describeGroup("py").partitions())
                 .isNotEmpty()

@@ -33,7 +33,7 @@ enum AllowedDifference {
                     d.is(ApiKeys.LIST_CONFIG_RESOURCES)
                             && d.weir().isMissingNode()
                             && d.kafka().path("resource_type").asInt()
-                                    == ConfigRequests.BROKER_LOGGER),
+                                    == ConfigRequestGenerator.BROKER_LOGGER),
 
     // Configuration.
     EXTRA_TOPIC_CONFIGS(
@@ -63,14 +63,14 @@ enum AllowedDifference {
     UNKNOWN_BROKER_CONFIG(
             d ->
                     d.is(ApiKeys.ALTER_CONFIGS, ApiKeys.INCREMENTAL_ALTER_CONFIGS)
-                            && d.has("resource_type", ConfigRequests.BROKER)
+                            && d.has("resource_type", ConfigRequestGenerator.BROKER)
                             && d.has("name", name -> name.asText().matches("|no.such.key"))
                             && d.isErrorCode()
                             && d.weir().asInt() != 0),
     CLUSTER_MIN_ISR(
             d ->
                     d.is(ApiKeys.ALTER_CONFIGS)
-                            && d.has("resource_type", ConfigRequests.BROKER)
+                            && d.has("resource_type", ConfigRequestGenerator.BROKER)
                             && d.has("resource_name", name -> name.asText().isEmpty())
                             && d.isError(Errors.INVALID_CONFIG, Errors.NONE)),
 
@@ -78,7 +78,7 @@ enum AllowedDifference {
     UNCLEAN_ELECTION(AllowedDifference::isUncleanElection),
     FETCH_BEFORE_FLUSH(
             d ->
-                    d.has(FetchRequests.BEFORE_FLUSH, JsonNode::asBoolean)
+                    d.has(FetchRequestGenerator.BEFORE_FLUSH, JsonNode::asBoolean)
                             && d.path()
                                     .matches(
                                             "responses.partitions.(high_watermark|last_stable_offset|records)")
@@ -95,7 +95,9 @@ enum AllowedDifference {
                             && d.batch()
                                     .filter(
                                             batch ->
-                                                    batch.defect() == Batch.Defect.TRAILING_BYTES
+                                                    batch.defect()
+                                                                    == GeneratedBatch.Defect
+                                                                            .TRAILING_BYTES
                                                             || (batch.producerId().isTextual()
                                                                     && batch.producerEpoch() < 0))
                                     .isPresent()),
@@ -113,7 +115,11 @@ enum AllowedDifference {
     APPEND_TIME_ATTRIBUTE(
             d ->
                     d.batch()
-                                    .filter(batch -> batch.defect() == Batch.Defect.LOG_APPEND_TIME)
+                                    .filter(
+                                            batch ->
+                                                    batch.defect()
+                                                            == GeneratedBatch.Defect
+                                                                    .LOG_APPEND_TIME)
                                     .isPresent()
                             && d.isError(Errors.INVALID_TIMESTAMP, Errors.NONE)),
     TOPIC_NAME_COLLISION(
@@ -123,7 +129,7 @@ enum AllowedDifference {
                             && d.kafkaFails(Errors.INVALID_TOPIC_EXCEPTION)),
     SOLE_MEMBER_PROTOCOL(
             d ->
-                    d.has(ClassicGroupRequests.SOLE_MEMBER, JsonNode::asBoolean)
+                    d.has(ClassicGroupRequestGenerator.SOLE_MEMBER, JsonNode::asBoolean)
                             && d.isError(Errors.INCONSISTENT_GROUP_PROTOCOL, Errors.NONE)
                             && !d.has("protocols", JsonNode::isEmpty)),
 
@@ -139,7 +145,7 @@ enum AllowedDifference {
                     d.is(ApiKeys.LIST_OFFSETS)
                             && !d.isErrorCode()
                             && d.has("timestamp", -3)
-                            && d.has(FetchRequests.AFTER_DELETION, JsonNode::asBoolean)),
+                            && d.has(FetchRequestGenerator.AFTER_DELETION, JsonNode::asBoolean)),
     DUPLICATE_APPEND_TIME(
             d ->
                     d.path().endsWith("log_append_time_ms")
@@ -152,13 +158,13 @@ enum AllowedDifference {
                             && d.kafka().asInt() < -1
                             && d.weir().asInt() == -1);
 
-    private final Predicate<Difference> rule;
+    private final Predicate<ResponseDifference> rule;
 
-    AllowedDifference(Predicate<Difference> rule) {
+    AllowedDifference(Predicate<ResponseDifference> rule) {
         this.rule = rule;
     }
 
-    static Optional<AllowedDifference> find(Difference difference) {
+    static Optional<AllowedDifference> find(ResponseDifference difference) {
         return Arrays.stream(values()).filter(each -> each.rule.test(difference)).findFirst();
     }
 
@@ -166,7 +172,7 @@ enum AllowedDifference {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    private static boolean isReplicaAssignment(Difference d) {
+    private static boolean isReplicaAssignment(ResponseDifference d) {
         return d.weirFails(Errors.INVALID_REQUEST)
                 && switch (d.request().api()) {
                     case CREATE_TOPICS, CREATE_PARTITIONS ->
@@ -176,7 +182,7 @@ enum AllowedDifference {
                 };
     }
 
-    private static boolean isOtherDefault(Difference d) {
+    private static boolean isOtherDefault(ResponseDifference d) {
         return switch (d.configName()) {
             case "segment.bytes" ->
                     d.kafka().asText().equals("1073741824")
@@ -192,7 +198,7 @@ enum AllowedDifference {
         };
     }
 
-    private static boolean isOutOfRange(Difference d) {
+    private static boolean isOutOfRange(ResponseDifference d) {
         if (d.setsConfig("compression.gzip.level", "0")) {
             return d.isError(Errors.INVALID_CONFIG, Errors.NONE);
         }
@@ -205,7 +211,7 @@ enum AllowedDifference {
                         || d.setsConfig("(log.)?retention.(bytes|ms)", "-2"));
     }
 
-    private static boolean isUncleanElection(Difference d) {
+    private static boolean isUncleanElection(ResponseDifference d) {
         if (d.is(ApiKeys.ELECT_LEADERS)) {
             return d.has("election_type", 1)
                     && d.has("topic_partitions", JsonNode::isNull)
@@ -216,7 +222,7 @@ enum AllowedDifference {
     }
 
     /// Weir returned some batches, and only later ones are missing.
-    private static boolean isShortFetch(Difference d) {
+    private static boolean isShortFetch(ResponseDifference d) {
         var returned = d.weirParent().path("records");
         return d.path().equals("responses.partitions.records")
                 && d.weir().isMissingNode()

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import static dev.weir.differential.Trees.list;
-import static dev.weir.differential.Trees.object;
+import static dev.weir.differential.JsonTreeUtils.list;
+import static dev.weir.differential.JsonTreeUtils.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
 /// they do not hide other differences.
 class AllowedDifferenceTest {
 
-    private static final Request LIST_OFFSETS =
-            new Request(ApiKeys.LIST_OFFSETS, 1, object("topics", list()));
+    private static final GeneratedRequest LIST_OFFSETS =
+            new GeneratedRequest(ApiKeys.LIST_OFFSETS, 1, object("topics", list()));
 
     @Test
     void documentationListsExactlyTheRulesOfTheTest() throws IOException {
@@ -43,7 +43,7 @@ class AllowedDifferenceTest {
     @Test
     void comparisonIgnoresTheOrderOfListElements() {
         assertThat(
-                        Comparison.of(
+                        ResponseComparison.of(
                                 LIST_OFFSETS,
                                 response(partition(0, 5), partition(1, 6)),
                                 response(partition(1, 6), partition(0, 5))))
@@ -53,13 +53,13 @@ class AllowedDifferenceTest {
     @Test
     void comparisonReportsChangedAndMissingElementsThatNoRuleAllows() {
         var differences =
-                Comparison.of(
+                ResponseComparison.of(
                         LIST_OFFSETS,
                         response(partition(0, 5), partition(1, 6)),
                         response(partition(0, 4)));
 
         assertThat(differences)
-                .extracting(Difference::location)
+                .extracting(ResponseDifference::location)
                 .containsExactly("topics[t].partitions[0].offset", "topics[t].partitions[1]");
         assertThat(differences).allMatch(each -> AllowedDifference.find(each).isEmpty());
     }
@@ -67,13 +67,13 @@ class AllowedDifferenceTest {
     @Test
     void comparisonReportsAClosedConnection() {
         var differences =
-                Comparison.of(
+                ResponseComparison.of(
                         LIST_OFFSETS,
                         response(),
                         object(BrokerClient.CONNECTION, BrokerClient.CLOSED));
 
         assertThat(differences)
-                .extracting(Difference::path)
+                .extracting(ResponseDifference::path)
                 .containsExactly(BrokerClient.CONNECTION);
         assertThat(AllowedDifference.find(differences.getFirst())).isEmpty();
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import static dev.weir.differential.Trees.object;
+import static dev.weir.differential.JsonTreeUtils.object;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
@@ -36,12 +36,12 @@ final class BrokerClient implements AutoCloseable {
     private static final String CONTROL = "control";
 
     private final InetSocketAddress address;
-    private final Symbols symbols = new Symbols();
+    private final SymbolTable symbols = new SymbolTable();
     private final Map<String, Socket> sockets = new HashMap<>();
     private int nextCorrelationId;
 
     /// A request whose response has not been read yet.
-    record InFlight(String connection, Request request, int correlationId) {}
+    record InFlight(String connection, GeneratedRequest request, int correlationId) {}
 
     BrokerClient(InetSocketAddress address) {
         this.address = address;
@@ -51,16 +51,16 @@ final class BrokerClient implements AutoCloseable {
         return address;
     }
 
-    Symbols symbols() {
+    SymbolTable symbols() {
         return symbols;
     }
 
-    InFlight send(String connection, Request request) {
+    InFlight send(String connection, GeneratedRequest request) {
         var sent = new InFlight(connection, request, nextCorrelationId++);
         var socket = sockets.computeIfAbsent(connection, _ -> connect());
         try {
             socket.getOutputStream()
-                    .write(WireFormat.encode(request, sent.correlationId(), symbols));
+                    .write(KafkaJsonCodec.encode(request, sent.correlationId(), symbols));
         } catch (IOException _) {
             // The broker has closed the connection, which the next read reports.
         }
@@ -77,7 +77,8 @@ final class BrokerClient implements AutoCloseable {
             var in = new DataInputStream(socket.getInputStream());
             var frame = new byte[in.readInt()];
             in.readFully(frame);
-            return WireFormat.decode(sent.request(), sent.correlationId(), ByteBuffer.wrap(frame));
+            return KafkaJsonCodec.decode(
+                    sent.request(), sent.correlationId(), ByteBuffer.wrap(frame));
         } catch (IOException e) {
             disconnect(sent.connection());
             return object(CONNECTION, e instanceof SocketTimeoutException ? "timed out" : CLOSED);
@@ -85,7 +86,7 @@ final class BrokerClient implements AutoCloseable {
     }
 
     /// Returns whether a response has started to arrive.
-    boolean isAnswered(InFlight sent) {
+    boolean hasResponse(InFlight sent) {
         try {
             return sockets.get(sent.connection()).getInputStream().available() > 0;
         } catch (IOException e) {
@@ -95,7 +96,7 @@ final class BrokerClient implements AutoCloseable {
 
     /// Sends a request that is not compared, and returns its response.
     ObjectNode call(ApiKeys api, int version, ObjectNode body) {
-        return receive(send(CONTROL, new Request(api, version, body)));
+        return receive(send(CONTROL, new GeneratedRequest(api, version, body)));
     }
 
     /// Polls until the condition holds.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import static dev.weir.differential.Trees.object;
+import static dev.weir.differential.JsonTreeUtils.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,21 +50,27 @@ class DifferentialIT {
         long first = seed != null ? seed : Long.getLong(PROPERTY + "first", 1);
         int count =
                 seed != null ? 1 : Integer.getInteger(PROPERTY + "sequences", FULL_RUN_SEQUENCES);
-        try (var brokers = new Brokers(directory)) {
+        try (var brokers = new KafkaAndWeirProcesses(directory)) {
             var runningKafka = System.getProperty(PROPERTY + "kafka");
             var runningWeir = System.getProperty(PROPERTY + "weir");
-            var kafka = runningKafka == null ? brokers.startKafka() : Brokers.address(runningKafka);
-            var weir = runningWeir == null ? brokers.startWeir() : Brokers.address(runningWeir);
+            var kafka =
+                    runningKafka == null
+                            ? brokers.startKafka()
+                            : KafkaAndWeirProcesses.address(runningKafka);
+            var weir =
+                    runningWeir == null
+                            ? brokers.startWeir()
+                            : KafkaAndWeirProcesses.address(runningWeir);
             awaitReady(kafka, 0, 1);
             awaitReady(weir, 0);
             var run =
-                    new Run(
+                    new DifferentialRunContext(
                             kafka,
                             weir,
                             commonVersions(kafka, weir),
                             System.currentTimeMillis(),
                             seed != null,
-                            new Report());
+                            new DifferentialReport());
 
             runSequences(run, first, count);
 
@@ -119,9 +125,9 @@ class DifferentialIT {
     /// Returns, for every API that Weir advertises, the versions that Kafka advertises too.
     private static Map<ApiKeys, List<Integer>> commonVersions(
             InetSocketAddress kafka, InetSocketAddress weir) {
-        var ofKafka = versions(kafka);
+        var kafkaVersions = versions(kafka);
         var common = versions(weir);
-        common.forEach((api, versions) -> versions.retainAll(ofKafka.get(api)));
+        common.forEach((api, versions) -> versions.retainAll(kafkaVersions.get(api)));
         return common;
     }
 
@@ -141,7 +147,8 @@ class DifferentialIT {
         return versions;
     }
 
-    private static void runSequences(Run run, long first, int count) throws Exception {
+    private static void runSequences(DifferentialRunContext run, long first, int count)
+            throws Exception {
         var next = new AtomicLong(first);
         try (var executor = Executors.newFixedThreadPool(WORKERS)) {
             var workers = new ArrayList<Future<?>>();
@@ -165,22 +172,23 @@ class DifferentialIT {
         }
     }
 
-    private static void runSequence(Run run, long seed, MetadataBarrier barrier) {
-        try (var sequence = new Sequence(run, seed)) {
-            var topics = new Topics(sequence, barrier);
+    private static void runSequence(
+            DifferentialRunContext run, long seed, MetadataBarrier barrier) {
+        try (var sequence = new RequestSequence(run, seed)) {
+            var topics = new SequenceTopicTracker(sequence, barrier);
             boolean isComplete = false;
             try {
                 switch (Math.floorMod(seed, 10)) {
-                    case 0 -> new ClusterRequests(sequence).run();
-                    case 1 -> new TopicRequests(sequence, topics).run();
-                    case 2 -> new ConfigRequests(sequence, topics).run();
-                    case 3 -> new GroupRequests(sequence, topics).run();
-                    case 4, 5 -> new ClassicGroupRequests(sequence, topics).run();
-                    case 6 -> new ConsumerGroupRequests(sequence, topics).run();
-                    default -> new ProduceRequests(sequence, topics).run();
+                    case 0 -> new ClusterRequestGenerator(sequence).run();
+                    case 1 -> new TopicRequestGenerator(sequence, topics).run();
+                    case 2 -> new ConfigRequestGenerator(sequence, topics).run();
+                    case 3 -> new GroupRequestGenerator(sequence, topics).run();
+                    case 4, 5 -> new ClassicGroupRequestGenerator(sequence, topics).run();
+                    case 6 -> new ConsumerGroupRequestGenerator(sequence, topics).run();
+                    default -> new ProduceRequestGenerator(sequence, topics).run();
                 }
                 isComplete = true;
-            } catch (Sequence.Diverged _) {
+            } catch (RequestSequence.DivergedException _) {
                 // The difference that caused it has been reported or allowed.
             } catch (RuntimeException | AssertionError e) {
                 sequence.fail(e.getClass().getSimpleName(), e + " at " + e.getStackTrace()[0]);
@@ -190,7 +198,7 @@ class DifferentialIT {
         }
     }
 
-    private static List<String> notExercised(Run run) {
+    private static List<String> notExercised(DifferentialRunContext run) {
         var missing = new ArrayList<String>();
         run.versions()
                 .forEach(
@@ -198,7 +206,10 @@ class DifferentialIT {
                                 versions.stream()
                                         .filter(version -> !run.report().isExercised(api, version))
                                         .forEach(
-                                                version -> missing.add(Report.name(api, version))));
+                                                version ->
+                                                        missing.add(
+                                                                DifferentialReport.name(
+                                                                        api, version))));
         return missing;
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import static dev.weir.differential.Trees.list;
-import static dev.weir.differential.Trees.object;
+import static dev.weir.differential.JsonTreeUtils.list;
+import static dev.weir.differential.JsonTreeUtils.object;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -26,7 +26,8 @@ final class MetadataBarrier implements AutoCloseable {
     MetadataBarrier(InetSocketAddress address, String topic) {
         this.kafka = new BrokerClient(address);
         this.topic = topic;
-        kafka.call(ApiKeys.CREATE_TOPICS, 7, Topics.creation(topic, 1, Map.of()));
+        kafka.call(
+                ApiKeys.CREATE_TOPICS, 7, SequenceTopicTracker.createRequest(topic, 1, Map.of()));
     }
 
     void await() {
@@ -39,7 +40,7 @@ final class MetadataBarrier implements AutoCloseable {
         var resource =
                 object(
                         "resource_type",
-                        ConfigRequests.TOPIC,
+                        ConfigRequestGenerator.TOPIC,
                         "resource_name",
                         topic,
                         "configuration_keys",
@@ -59,7 +60,7 @@ final class MetadataBarrier implements AutoCloseable {
 
     @Override
     public void close() {
-        kafka.call(ApiKeys.DELETE_TOPICS, 5, Topics.deletion(List.of(topic)));
+        kafka.call(ApiKeys.DELETE_TOPICS, 5, SequenceTopicTracker.deleteRequest(List.of(topic)));
         kafka.close();
     }
 }

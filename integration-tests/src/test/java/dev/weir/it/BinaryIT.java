@@ -29,73 +29,73 @@ import java.util.stream.Stream;
 @Order(1)
 class BinaryIT {
 
-    private static final int STARTS_AT_ONCE = 3;
-    private static final int CUT_AT_BYTES = 30_000_000;
-    private static final double LISTED = 0.75;
-    private static final int SIZE_MAX_BYTES = 110_000_000;
+    private static final int CONCURRENT_STARTS = 3;
+    private static final int TRUNCATED_SIZE_BYTES = 30_000_000;
+    private static final double MIN_CACHED_CLASS_RATIO = 0.75;
+    private static final int MAX_SIZE_BYTES = 110_000_000;
 
     @TempDir static Path shared;
-    private static Binary weir;
+    private static WeirBinary weir;
     private static Map<String, String> home;
 
     @TempDir Path directory;
 
     @BeforeAll
     static void unpackOnce() throws IOException {
-        assertThat(Binary.FILE).as("made by ./mvnw package").isExecutable();
-        weir = Binary.withBarePath(Path.of("target/bare-path").toAbsolutePath());
-        home = homeOfAPerson(shared);
-        assertSaysItsVersion(weir.run(home, "--version"));
+        assertThat(WeirBinary.FILE).as("made by ./mvnw package").isExecutable();
+        weir = WeirBinary.withBarePath(Path.of("target/bare-path").toAbsolutePath());
+        home = createUserHome(shared);
+        assertPrintsVersion(weir.run(home, "--version"));
     }
 
     @Test
-    void theFileIsSmallerThan110MegabytesAndUnpacksIntoOneDirectory() throws IOException {
-        assertThat(Binary.FILE)
-                .satisfies(file -> assertThat(Files.size(file)).isLessThan(SIZE_MAX_BYTES));
+    void binaryIsUnder110MegabytesAndUnpacksIntoOneDirectory() throws IOException {
+        assertThat(WeirBinary.FILE)
+                .satisfies(file -> assertThat(Files.size(file)).isLessThan(MAX_SIZE_BYTES));
         assertThat(list(cacheIn(home)))
                 .singleElement()
                 .satisfies(unpacked -> assertThat(unpacked.resolve("LICENSE")).isNotEmptyFile());
     }
 
     @Test
-    void itBringsTheListOfItsPartsIfTheBuildCouldWriteOne() throws IOException {
-        var written = Binary.FILE.resolveSibling("weir.sbom.json");
+    void bundlesSbomIfBuildProducedOne() throws IOException {
+        var written = WeirBinary.FILE.resolveSibling("weir.sbom.json");
 
         var unpacked = list(cacheIn(home)).getFirst();
 
-        var brought = unpacked.resolve("sbom.json");
-        assertThat(Files.exists(brought)).isEqualTo(Files.exists(written));
+        var bundled = unpacked.resolve("sbom.json");
+        assertThat(Files.exists(bundled)).isEqualTo(Files.exists(written));
         if (Files.exists(written)) {
-            assertThat(brought).hasSameBinaryContentAs(written);
-            assertThat(brought).content().contains("CycloneDX", "ratis-server", "grpc-netty");
+            assertThat(bundled).hasSameBinaryContentAs(written);
+            assertThat(bundled).content().contains("CycloneDX", "ratis-server", "grpc-netty");
         }
     }
 
     @Test
-    void aSecondStartUnpacksNothing() throws IOException {
+    void secondStartDoesNotUnpackAgain() throws IOException {
         var cache = cacheIn(home);
         var before = Files.getLastModifiedTime(cache);
 
-        assertSaysItsVersion(weir.run(home, "--version"));
+        assertPrintsVersion(weir.run(home, "--version"));
 
         assertThat(Files.getLastModifiedTime(cache)).isEqualTo(before);
     }
 
     @Test
-    void firstStartsAtOnceAllRunAndLeaveOneDirectory() throws IOException {
-        var empty = homeOfAPerson(directory);
+    void concurrentFirstStartsSucceedAndLeaveOneDirectory() throws IOException {
+        var empty = createUserHome(directory);
 
         var starts = new ArrayList<Process>();
-        for (var i = 0; i < STARTS_AT_ONCE; i++) {
+        for (var i = 0; i < CONCURRENT_STARTS; i++) {
             starts.add(weir.start(empty, "--version"));
         }
 
-        starts.forEach(start -> assertSaysItsVersion(Binary.await(start)));
+        starts.forEach(start -> assertPrintsVersion(WeirBinary.await(start)));
         assertThat(list(cacheIn(empty))).hasSize(1);
     }
 
     @Test
-    void aHomeThatCannotBeWrittenIsSaidOnceAndAnotherPlaceTaken() throws IOException {
+    void unwritableHomeWarnsOnceAndUsesFallbackDirectory() throws IOException {
         // Given: not even root makes a directory below a file
         Files.writeString(directory.resolve(".cache"), "");
         var temporary = Files.createDirectory(directory.resolve("tmp"));
@@ -107,47 +107,49 @@ class BinaryIT {
         assertThat(first.err().lines()).hasSize(1);
         assertThat(first.err())
                 .contains(directory + "/.cache/weir", temporary.toString(), "WEIR_CACHE_DIR");
-        assertSaysItsVersion(second);
+        assertPrintsVersion(second);
     }
 
     @Test
-    void aFallbackThatIsALinkIsNotFollowed() throws IOException {
+    void rejectsFallbackDirectoryThatIsSymlink() throws IOException {
         var temporary = Files.createDirectory(directory.resolve("tmp"));
         var elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
-        var user = Shell.run("id", "-u").strip();
+        var user = ShellCommand.run("id", "-u").strip();
         Files.createSymbolicLink(temporary.resolve("weir-" + user), elsewhere);
 
-        var refused = weir.run(Map.of("TMPDIR", temporary.toString()), "--version");
+        var result = weir.run(Map.of("TMPDIR", temporary.toString()), "--version");
 
-        assertThat(refused.assertFailedWithOneLine())
+        assertThat(result.assertFailedWithOneLine())
                 .contains("HOME is not set", "not a directory of this user", "WEIR_CACHE_DIR");
         assertThat(list(elsewhere)).isEmpty();
     }
 
     @Test
-    void aFileThatWasCutSaysSoAndLeavesNothing() throws IOException {
-        var cut = directory.resolve("weir");
-        try (var in = Files.newInputStream(Binary.FILE)) {
-            Files.write(cut, in.readNBytes(CUT_AT_BYTES));
+    void truncatedBinaryFailsAndLeavesNoFiles() throws IOException {
+        var truncated = directory.resolve("weir");
+        try (var in = Files.newInputStream(WeirBinary.FILE)) {
+            Files.write(truncated, in.readNBytes(TRUNCATED_SIZE_BYTES));
         }
-        assertThat(cut.toFile().setExecutable(true)).isTrue();
+        assertThat(truncated.toFile().setExecutable(true)).isTrue();
         var cache = directory.resolve("cache");
 
-        var refused = weir.of(cut).run(Map.of("WEIR_CACHE_DIR", cache.toString()), "--version");
+        var result =
+                weir.withFile(truncated)
+                        .run(Map.of("WEIR_CACHE_DIR", cache.toString()), "--version");
 
-        assertThat(refused.assertFailedWithOneLine()).contains("damaged");
+        assertThat(result.assertFailedWithOneLine()).contains("damaged");
         assertThat(list(cache)).isEmpty();
     }
 
     @Test
-    void anUnpackedProgramThatWasHalfDeletedIsUnpackedAgain() throws IOException {
-        var environment = homeOfAPerson(directory);
+    void unpacksAgainAfterPartialDeletion() throws IOException {
+        var environment = createUserHome(directory);
         weir.run(environment, "--version").assertSucceeded();
         var unpacked = list(cacheIn(environment)).getFirst();
         Files.delete(unpacked.resolve("runtime/bin/java"));
         Files.delete(unpacked.resolve("app.jar"));
 
-        assertSaysItsVersion(weir.run(environment, "--version"));
+        assertPrintsVersion(weir.run(environment, "--version"));
 
         assertThat(list(cacheIn(environment))).containsExactly(unpacked);
     }
@@ -155,16 +157,16 @@ class BinaryIT {
     @Test
     @Tag("long")
     void missingAndTruncatedFilesAreRestoredAndIntactOnesKept() throws IOException {
-        var environment = homeOfAPerson(directory);
+        var environment = createUserHome(directory);
         weir.run(environment, "--version").assertSucceeded();
         var unpacked = list(cacheIn(environment)).getFirst();
         var intact = unpacked.resolve("runtime/lib/modules");
         var inode = Files.getAttribute(intact, "unix:ino");
         Files.delete(unpacked.resolve("server.jvm"));
-        Shell.run("rm", "-r", unpacked.resolve("native").toString());
+        ShellCommand.run("rm", "-r", unpacked.resolve("native").toString());
         Files.writeString(unpacked.resolve("lib/weir.jar"), "PK");
 
-        assertSaysItsVersion(weir.run(environment, "--version"));
+        assertPrintsVersion(weir.run(environment, "--version"));
 
         var original = list(cacheIn(home)).getFirst();
         for (var file : List.of("server.jvm", "native/libsnappyjava.so", "lib/weir.jar")) {
@@ -179,8 +181,8 @@ class BinaryIT {
     void runningNodeSurvivesTheDeletionOfAllUnpackedFiles() throws Exception {
         var cache = directory.resolve("cache").toString();
         var data = directory.resolve("cluster");
-        try (var node = DevNode.start(data, Map.of("WEIR_CACHE_DIR", cache))) {
-            Shell.run("rm", "-r", cache);
+        try (var node = DevNodeProcess.start(data, Map.of("WEIR_CACHE_DIR", cache))) {
+            ShellCommand.run("rm", "-r", cache);
 
             node.run("topic", "create", "t", "--partitions", "1").assertSucceeded();
             for (var codec : List.of("gzip", "snappy", "lz4", "zstd")) {
@@ -201,14 +203,15 @@ class BinaryIT {
     }
 
     @Test
-    void whatOneUserUnpacksForAllServesAnotherWhoseHomeIsToBecomeADataDirectory()
-            throws IOException {
+    void sharedUnpackDirectoryIsReusedByAnotherUser() throws IOException {
         // Given the steps of docs/operations.md, without the users
-        var forAll = Files.createDirectory(directory.resolve("lib")).toString();
+        var sharedDirectory = Files.createDirectory(directory.resolve("lib")).toString();
         var data = Files.createDirectory(directory.resolve("data"));
-        var environment = Map.of("WEIR_SHARED_DIR", forAll, "HOME", data.toString());
-        assertSaysItsVersion(
-                weir.run(Map.of("WEIR_SHARED_DIR", forAll, "HOME", "/nowhere"), "--version"));
+        var environment = Map.of("WEIR_SHARED_DIR", sharedDirectory, "HOME", data.toString());
+        assertPrintsVersion(
+                weir.run(
+                        Map.of("WEIR_SHARED_DIR", sharedDirectory, "HOME", "/nowhere"),
+                        "--version"));
         var config = directory.resolve("weir.properties");
         Files.writeString(config, "node.id=1\ndata.dir=" + data + "\n");
 
@@ -218,45 +221,45 @@ class BinaryIT {
         // Then
         format.assertSucceeded();
         assertThat(list(data)).extracting(Path::getFileName).asString().doesNotContain(".cache");
-        assertThat(list(Path.of(forAll))).hasSize(1);
+        assertThat(list(Path.of(sharedDirectory))).hasSize(1);
     }
 
     @Test
-    void aHomeThatMayBecomeADataDirectoryStaysEmpty() throws IOException {
+    void doesNotUnpackIntoHomeThatMayBecomeDataDirectory() throws IOException {
         var data = Files.createDirectory(directory.resolve("data"));
         Files.createDirectory(data.resolve("lost+found"));
         var temporary = Files.createDirectory(directory.resolve("tmp")).toString();
 
-        var said = weir.run(Map.of("HOME", data.toString(), "TMPDIR", temporary), "--version");
+        var result = weir.run(Map.of("HOME", data.toString(), "TMPDIR", temporary), "--version");
 
-        assertThat(said.assertSucceeded().err().lines()).hasSize(1);
-        assertThat(said.err()).contains(data + " is a data directory, or empty", temporary);
+        assertThat(result.assertSucceeded().err().lines()).hasSize(1);
+        assertThat(result.err()).contains(data + " is a data directory, or empty", temporary);
         assertThat(list(data)).hasSize(1);
     }
 
     /// As `cp -r`, a backup or a layer of an image leave it.
     @Test
-    void aCopyWithOtherFileTimesStartsFromItsCacheToo() throws IOException {
+    void copyWithDifferentFileTimesUsesAotCache() throws IOException {
         var copy = directory.resolve("copy");
-        Shell.run("cp", "-r", list(cacheIn(home)).getFirst().toString(), copy.toString());
+        ShellCommand.run("cp", "-r", list(cacheIn(home)).getFirst().toString(), copy.toString());
 
         var started =
-                weir.of(copy.resolve("weir"))
+                weir.withFile(copy.resolve("weir"))
                         .run(Map.of("WEIR_JVM_OPTS", "-Xshare:on"), "--version");
 
-        assertSaysItsVersion(started);
+        assertPrintsVersion(started);
     }
 
     @Test
-    void jvmOptionsThatDoNotFitTheCacheCostTimeAndNoWarning() {
+    void jvmOptionsIncompatibleWithAotCachePrintNoWarning() {
         var environment =
                 Map.of("HOME", home.get("HOME"), "WEIR_JVM_OPTS", "-XX:-UseCompactObjectHeaders");
 
-        assertSaysItsVersion(weir.run(environment, "--version"));
+        assertPrintsVersion(weir.run(environment, "--version"));
     }
 
     @Test
-    void aNodeOfItServesAndItsClassesComeFromTheCache() throws Exception {
+    void nodeServesAllCodecsAndLoadsClassesFromAotCache() throws Exception {
         // Given a cluster of the binary
         var loaded = directory.resolve("loaded");
         var data = directory.resolve("cluster").toString();
@@ -267,7 +270,7 @@ class BinaryIT {
                         "WEIR_JVM_OPTS",
                         "-Xlog:class+load:file=" + loaded + "-%p");
         var dev = weir.start(logged, "dev", "--nodes", "1", "--dir", data, "--base-port", "0");
-        var err = Cli.read(dev.getErrorStream());
+        var err = CliRunner.read(dev.getErrorStream());
         try {
             var ready = readyLine(dev);
             var client =
@@ -282,7 +285,7 @@ class BinaryIT {
             for (var codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
                 var produce = weir.start(client, "produce", "t", "--compression", codec);
                 produce.getOutputStream().write((codec.repeat(50) + "\n").getBytes(UTF_8));
-                Binary.await(produce).assertSucceeded();
+                WeirBinary.await(produce).assertSucceeded();
             }
 
             // Then they are read back
@@ -293,9 +296,9 @@ class BinaryIT {
                                     .map(codec -> codec.repeat(50) + "\n")
                                     .collect(Collectors.joining()));
             var node = ready.getAsJsonArray("nodes").get(0).getAsJsonObject();
-            assertThat(shareFromTheCache(Path.of(loaded + "-" + node.get("pid").getAsLong())))
+            assertThat(cachedClassRatio(Path.of(loaded + "-" + node.get("pid").getAsLong())))
                     .as("classes that are in the cache; if few: sh src/main/sh/train.sh .")
-                    .isGreaterThan(LISTED);
+                    .isGreaterThan(MIN_CACHED_CLASS_RATIO);
         } finally {
             dev.toHandle().destroy();
             assertThat(dev.waitFor()).as(() -> new String(err.join(), UTF_8)).isZero();
@@ -304,13 +307,13 @@ class BinaryIT {
 
     /// As where `/tmp` is mounted noexec.
     @Test
-    void aTemporaryDirectoryFromWhichNothingCanBeRunIsNotUsed() throws Exception {
+    void nativeCodecsWorkWithoutUsableTempDirectory() throws Exception {
         // Given a cluster that could not copy a library anywhere
         var options = "-Djava.io.tmpdir=" + directory.resolve("missing");
         var environment = Map.of("HOME", home.get("HOME"), "WEIR_JVM_OPTS", options);
         var data = directory.resolve("cluster").toString();
         var dev = weir.start(environment, "dev", "--nodes", "1", "--dir", data, "--base-port", "0");
-        var err = Cli.read(dev.getErrorStream());
+        var err = CliRunner.read(dev.getErrorStream());
         try {
             var address = readyLine(dev).get("bootstrap").getAsString();
             var client =
@@ -325,7 +328,7 @@ class BinaryIT {
             for (var codec : List.of("snappy", "zstd")) {
                 var produce = weir.start(client, "produce", "t", "--compression", codec);
                 produce.getOutputStream().write((codec.repeat(50) + "\n").getBytes(UTF_8));
-                Binary.await(produce).assertSucceeded();
+                WeirBinary.await(produce).assertSucceeded();
             }
 
             var consumed = weir.run(client, "consume", "t", "--from-beginning", "--until-end");
@@ -338,16 +341,17 @@ class BinaryIT {
         }
     }
 
-    private static double shareFromTheCache(Path log) throws IOException {
-        List<String> own;
+    private static double cachedClassRatio(Path log) throws IOException {
+        List<String> weirClasses;
         try (var lines = Files.lines(log)) {
-            own =
+            weirClasses =
                     lines.filter(line -> line.contains(" dev.weir.") && !line.contains("$$"))
                             .toList();
         }
-        assertThat(own).isNotEmpty();
-        var listed = own.stream().filter(line -> line.contains("shared objects file")).count();
-        return (double) listed / own.size();
+        assertThat(weirClasses).isNotEmpty();
+        var cached =
+                weirClasses.stream().filter(line -> line.contains("shared objects file")).count();
+        return (double) cached / weirClasses.size();
     }
 
     private static JsonObject readyLine(Process dev) throws IOException {
@@ -356,7 +360,7 @@ class BinaryIT {
         return JsonParser.parseString(line).getAsJsonObject();
     }
 
-    private static void assertSaysItsVersion(Cli.Result result) {
+    private static void assertPrintsVersion(CliRunner.Result result) {
         assertQuiet(result);
         assertThat(result.outText())
                 .matches("(?s)weir \\d\\S+\\+(\\p{XDigit}{12}(-dirty)?|unknown)\\R.*")
@@ -364,7 +368,7 @@ class BinaryIT {
     }
 
     /// One in which the program may unpack itself: something is there.
-    private static Map<String, String> homeOfAPerson(Path directory) throws IOException {
+    private static Map<String, String> createUserHome(Path directory) throws IOException {
         var home = Files.createDirectory(directory.resolve("home"));
         Files.writeString(home.resolve(".profile"), "");
         return Map.of("HOME", home.toString());
@@ -374,7 +378,7 @@ class BinaryIT {
         return Path.of(home.get("HOME"), ".cache", "weir");
     }
 
-    private static void assertQuiet(Cli.Result result) {
+    private static void assertQuiet(CliRunner.Result result) {
         assertThat(result.assertSucceeded().err()).isEmpty();
     }
 

@@ -47,7 +47,7 @@ class ConsoleActionsIT {
                         .mapToObj(
                                 i ->
                                         ProducerRecord.ofUtf8(topic, "record " + i)
-                                                .toPartition(partition))
+                                                .withPartition(partition))
                         .toList());
     }
 
@@ -74,16 +74,16 @@ class ConsoleActionsIT {
                         .toList());
         console.load("topic?name=dead-letters&tab=records&q=timeout");
 
-        page.press("Re-send");
+        page.click("Re-send");
         page.enter("dialog input", "missing");
-        page.press("Send 100 records");
-        Await.until(
+        page.click("Send 100 records");
+        AwaitCondition.until(
                 "the target is reported as unknown",
                 () -> page.text("dialog [role=alert]").contains("missing"));
         page.enter("dialog input", "retries");
         page.awaitText("weir topic resend dead-letters retries --filter timeout");
-        page.check("resend");
-        page.press("Send 100 records");
+        page.assertAccessible("resend");
+        page.click("Send 100 records");
         page.awaitText("Sent 100 records to retries.");
 
         var expected = new ArrayList<>(console.read("dead-letters", 0));
@@ -107,14 +107,14 @@ class ConsoleActionsIT {
         page.awaitText("15999");
         page.holdRequests("\"target\":\"some\".*\"fromOffset\":\"[1-9]");
 
-        page.press("Re-send");
+        page.click("Re-send");
         page.enter("dialog input", "some");
-        page.press("Send 16,000 records");
-        Await.until(
+        page.click("Send 16,000 records");
+        AwaitCondition.until(
                 "progress is shown",
                 () -> page.text("dialog").matches("(?s).*Sent [1-9].* so far.*"));
-        page.check("resend-running");
-        page.press("Stop");
+        page.assertAccessible("resend-running");
+        page.click("Stop");
         page.browser().run("releaseRequests()");
         page.awaitText("Incomplete");
 
@@ -134,18 +134,18 @@ class ConsoleActionsIT {
                 .createTopic(
                         new NewTopic("small", 1, 1, Map.of("max.message.bytes", "10000")), false);
         console.produce(
-                List.of(ProducerRecord.ofUtf8("mixed", "x".repeat(500_000)).toPartition(0)));
+                List.of(ProducerRecord.ofUtf8("mixed", "x".repeat(500_000)).withPartition(0)));
         fill("mixed", 1, 3);
         console.load("topic?name=mixed&tab=records");
 
-        page.press("Re-send");
+        page.click("Re-send");
         page.enter("dialog input", "small");
-        page.press("Send 4 records");
+        page.click("Send 4 records");
 
         page.awaitText("Incomplete: sent 3 records to small.");
         assertThat(page.text("dialog [role=alert]")).contains("Partition 0, offset 0");
         assertThat(console.read("small", 0)).hasSize(3);
-        page.check("resend-failed");
+        page.assertAccessible("resend-failed");
     }
 
     @Test
@@ -155,7 +155,7 @@ class ConsoleActionsIT {
         fill("old", 1, 5);
         console.load("topic?name=old&tab=records&live=off");
 
-        page.press("Delete…");
+        page.click("Delete…");
         page.enter("dialog select", "offset");
         page.awaitText("Choose one partition");
         page.enter("dialog [aria-label=Partitions]", "0");
@@ -163,19 +163,19 @@ class ConsoleActionsIT {
         page.awaitText("0 to 1199");
         assertThat(page.text("dialog .cmd"))
                 .isEqualTo("weir topic delete-records old --partition 0 --before 1200");
-        page.check("delete-records");
-        page.press("Delete 1,200 records");
+        page.assertAccessible("delete-records");
+        page.click("Delete 1,200 records");
         page.awaitText("Deleted 1,200 records.");
         assertThat(console.read("old", 0)).hasSize(300);
-        page.press("Close");
+        page.click("Close");
 
-        page.press("Delete…");
+        page.click("Delete…");
         page.enter("dialog input", "2999-01-01 00:00");
         page.awaitText("in the future");
         page.enter("dialog select", "all");
         page.awaitText("Delete 305 records");
         fill("old", 1, 1);
-        page.press("Delete 305 records");
+        page.click("Delete 305 records");
         page.awaitText("Deleted 305 records.");
 
         page.awaitText("1 in all");

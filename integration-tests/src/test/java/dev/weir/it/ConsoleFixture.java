@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import dev.weir.client.FetchedRecord;
+import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -20,23 +20,27 @@ import java.util.concurrent.CompletableFuture;
 
 /// A cluster whose first node serves the console and metrics, with a client and a browser.
 record ConsoleFixture(
-        Cluster cluster, WeirClient client, ConsolePage page, int port, int metricsPort)
+        ProcessCluster cluster, WeirClient client, ConsolePage page, int port, int metricsPort)
         implements AutoCloseable {
 
     static ConsoleFixture start(Path directory, int nodes) {
-        int port = Cluster.freePort();
-        int metricsPort = Cluster.freePort();
+        int port = ProcessCluster.freePort();
+        int metricsPort = ProcessCluster.freePort();
         var lines =
                 "console.address=127.0.0.1:%d\nconsole.allowed.hosts=ops.example\nmetrics.address=127.0.0.1:%d"
                         .formatted(port, metricsPort);
-        var cluster = Cluster.start(directory, nodes, ConsolePage.firstNodeWith(lines));
+        var cluster = ProcessCluster.start(directory, nodes, ConsolePage.firstNodeWith(lines));
         return new ConsoleFixture(
-                cluster, cluster.connect(), new ConsolePage(Browser.start()), port, metricsPort);
+                cluster,
+                cluster.connect(),
+                new ConsolePage(HeadlessBrowser.start()),
+                port,
+                metricsPort);
     }
 
     /// Loads the console at `address` in a desktop-sized window.
     void load(String address) {
-        page.browser().size(1280, 800);
+        page.browser().resize(1280, 800);
         page.load(port, address);
     }
 
@@ -58,14 +62,14 @@ record ConsoleFixture(
         var records = new ArrayList<Record>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             long count =
-                    reader.offsetOf(id, StartPosition.LATEST)
-                            - reader.offsetOf(id, StartPosition.EARLIEST);
+                    reader.offsetFor(id, StartPosition.LATEST)
+                            - reader.offsetFor(id, StartPosition.EARLIEST);
             reader.assign(id, StartPosition.EARLIEST);
-            Await.until(
+            AwaitCondition.until(
                     "all of " + id + " is read",
                     () -> {
                         reader.poll(Duration.ofMillis(100)).stream()
-                                .map(FetchedRecord::record)
+                                .map(ConsumerRecord::record)
                                 .forEach(records::add);
                         return records.size() >= count;
                     });

@@ -60,7 +60,7 @@ class ConsoleIT {
     private static final List<String> STATES = List.of("accepted", "refused", "paid");
 
     private static final TreeMap<Integer, Integer> PORTS = new TreeMap<>();
-    private static final List<Thread> PROGRAMS = new ArrayList<>();
+    private static final List<Thread> CLIENT_THREADS = new ArrayList<>();
 
     /// What a registry answers, by the schema's number.
     private static final Map<String, String> SCHEMAS =
@@ -79,28 +79,28 @@ class ConsoleIT {
 
     private static final HttpServer REGISTRY = registry();
 
-    private static Cluster cluster;
+    private static ProcessCluster cluster;
     private static WeirClient client;
-    private static Browser browser;
+    private static HeadlessBrowser browser;
     private static ConsolePage page;
-    private static volatile boolean isOver;
+    private static volatile boolean isStopped;
 
     /// Loopback, with a console a node.
-    private static final Cluster.Place WITH_CONSOLES =
-            new Cluster.Place() {
+    private static final ProcessCluster.NodeEnvironment WITH_CONSOLES =
+            new ProcessCluster.NodeEnvironment() {
                 @Override
                 public String host(int node) {
                     return "127.0.0.1";
                 }
 
                 @Override
-                public List<String> prefix(int node) {
+                public List<String> commandPrefix(int node) {
                     return List.of();
                 }
 
                 @Override
-                public String lines(int node) {
-                    PORTS.put(node, Cluster.freePort());
+                public String extraConfig(int node) {
+                    PORTS.put(node, ProcessCluster.freePort());
                     return "console.address=127.0.0.1:"
                             + PORTS.get(node)
                             + "\nschema.registry.url=http://127.0.0.1:"
@@ -110,25 +110,25 @@ class ConsoleIT {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        cluster = Cluster.start(directory, 3, WITH_CONSOLES);
+        cluster = ProcessCluster.start(directory, 3, WITH_CONSOLES);
         client = cluster.connect();
         cluster.createTopic(client, "orders", 6);
         cluster.createTopic(client, "payments", 3);
-        program(ConsoleIT::produce);
-        program(() -> consume("billing", "payments"));
-        program(() -> consume("fulfilment", "orders"));
-        browser = Browser.start();
+        startClientThread(ConsoleIT::produce);
+        startClientThread(() -> consume("billing", "payments"));
+        startClientThread(() -> consume("fulfilment", "orders"));
+        browser = HeadlessBrowser.start();
         page = new ConsolePage(browser);
     }
 
     @AfterAll
     static void stop() throws InterruptedException {
-        isOver = true;
+        isStopped = true;
         if (browser != null) {
             browser.close();
         }
-        for (var program : PROGRAMS) {
-            program.join();
+        for (var thread : CLIENT_THREADS) {
+            thread.join();
         }
         client.close();
         cluster.close();
@@ -137,16 +137,16 @@ class ConsoleIT {
 
     private static HttpServer registry() {
         try {
-            var here = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-            var server = HttpServer.create(here, 0);
+            var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+            var server = HttpServer.create(loopback, 0);
             server.createContext(
                     "/",
                     exchange -> {
-                        var answer = SCHEMAS.get(exchange.getRequestURI().getPath());
-                        exchange.sendResponseHeaders(answer == null ? 404 : 200, 0);
+                        var response = SCHEMAS.get(exchange.getRequestURI().getPath());
+                        exchange.sendResponseHeaders(response == null ? 404 : 200, 0);
                         try (var body = exchange.getResponseBody()) {
                             body.write(
-                                    Objects.requireNonNullElse(answer, "{}")
+                                    Objects.requireNonNullElse(response, "{}")
                                             .getBytes(StandardCharsets.UTF_8));
                         }
                     });
@@ -157,13 +157,13 @@ class ConsoleIT {
         }
     }
 
-    private static void program(Runnable what) {
-        PROGRAMS.add(Thread.ofPlatform().start(what));
+    private static void startClientThread(Runnable task) {
+        CLIENT_THREADS.add(Thread.ofPlatform().start(task));
     }
 
     private static void produce() {
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
-            for (int i = 0; !isOver; i++) {
+            for (int i = 0; !isStopped; i++) {
                 var value =
                         "{\"order\":\"A-%d\",\"status\":\"%s\",\"total\":%d.40,\"id\":9007199254740993}"
                                 .formatted(7_719_000 + i, STATES.get(i % 3), i % 900);
@@ -182,13 +182,13 @@ class ConsoleIT {
     private static void consume(String group, String topic) {
         var config = ConsumerConfig.of(group, topic);
         try (Consumer consumer = client.consumer(config)) {
-            while (!isOver) {
+            while (!isStopped) {
                 var _ = consumer.poll(Duration.ofMillis(200));
             }
         }
     }
 
-    private static Path picture(String name) {
+    private static Path screenshotPath(String name) {
         return Boolean.getBoolean("console.pictures")
                 ? Path.of("../docs/console", name + ".png")
                 : Path.of("target/console", name + ".png");
@@ -196,34 +196,34 @@ class ConsoleIT {
 
     @Test
     @Order(1)
-    void everyPageIsForEverybodyInLightInDarkAndOnAPhone() {
+    void everyPageIsAccessibleInLightDarkAndPhoneLayouts() {
         browser.open("http://127.0.0.1:" + PORTS.get(1) + "/");
         page.awaitText("All is well.");
-        for (var look : List.of("light", "dark", "phone")) {
-            browser.size(look.equals("phone") ? 390 : 1280, 800);
+        for (var mode : List.of("light", "dark", "phone")) {
+            browser.resize(mode.equals("phone") ? 390 : 1280, 800);
             browser.run(
                     "document.documentElement.dataset.theme = arguments[0]",
-                    look.equals("dark") ? "dark" : "light");
+                    mode.equals("dark") ? "dark" : "light");
             for (var address : PAGES) {
                 page.show(address);
                 LockSupport.parkNanos(Duration.ofMillis(1_200).toNanos());
-                page.check(address.replaceAll("\\W+", "-") + "-" + look);
+                page.assertAccessible(address.replaceAll("\\W+", "-") + "-" + mode);
             }
         }
         assertThat(browser.log()).isEmpty();
-        browser.size(1280, 800);
+        browser.resize(1280, 800);
         browser.run("document.documentElement.dataset.theme = 'light'");
     }
 
     @Test
     @Order(2)
-    void aNodeThatDiesIsInTheTitleWithinTwoSeconds() {
+    void titleShowsNodeFailureWithinTwoSeconds() {
         browser.open("http://127.0.0.1:" + PORTS.get(1) + "/");
         page.awaitText("All is well.");
 
         cluster.node(3).kill();
         long killedNs = System.nanoTime();
-        Await.until(
+        AwaitCondition.until(
                 "the title says so",
                 () -> browser.run("return document.title").contains("needs you"));
 
@@ -232,18 +232,18 @@ class ConsoleIT {
         page.awaitText("Node 3 is not heard");
         cluster.node(3).start();
         cluster.node(3).awaitReady();
-        Await.until(
+        AwaitCondition.until(
                 "the title says that it is over",
                 () -> browser.run("return document.title").startsWith("All is well"));
     }
 
     @Test
     @Order(3)
-    void recordsComeOnTopWhileOneWatchesAndASearchFindsTheOldOnes() {
+    void liveViewShowsNewRecordsAndSearchFindsOldOnes() {
         page.show("topic?name=orders&tab=records&q=refused");
         page.awaitText("refused");
         var first = browser.run("return document.querySelector('.records tbody time').textContent");
-        Await.until(
+        AwaitCondition.until(
                 "newer ones appear",
                 () ->
                         browser.run(
@@ -251,7 +251,7 @@ class ConsoleIT {
                                                         + " time').textContent")
                                         .compareTo(first)
                                 > 0);
-        browser.picture(picture("records"));
+        browser.screenshot(screenshotPath("records"));
 
         page.show("topic?name=orders&tab=records&live=off&q=A-7719003");
         page.awaitText("1 in all");
@@ -261,7 +261,7 @@ class ConsoleIT {
 
     @Test
     @Order(3)
-    void aValueThatASchemaExplainsIsShownByItsNames() {
+    void decodesAvroAndProtobufValuesWithSchemaRegistry() {
         cluster.createTopic(client, "typed", 1);
         // A zero, the schema's number, then "cust-1" and -9007199254740993 in either form.
         var avro = "0000000001" + "0c" + "637573742d31" + "8180808080808020";
@@ -283,18 +283,18 @@ class ConsoleIT {
 
     @Test
     @Order(4)
-    void aGroupThatNobodyReadsInIsPutBackAndWhatWasShownIsWhatIsDone() {
+    void resetsOffsetsOfEmptyGroupAsPreviewed() {
         var partition = new TopicPartition("payments", 0);
         client.admin().resetOffsets("idle", List.of(partition), StartPosition.LATEST, false);
         // The cluster status is cached for a second, and does not have the new group before.
         page.show("groups");
-        page.press("idle");
+        page.click("idle");
         page.awaitText("Reset offsets");
-        page.press("Reset offsets");
+        page.click("Reset offsets");
         page.awaitText("records again");
-        browser.picture(picture("reset"));
-        page.press("Read ");
-        Await.until(
+        browser.screenshot(screenshotPath("reset"));
+        page.click("Read ");
+        AwaitCondition.until(
                 "the offset is the first one",
                 () ->
                         client.admin().describeGroup("idle").partitions().stream()
@@ -306,7 +306,7 @@ class ConsoleIT {
 
     @Test
     @Order(5)
-    void aGroupMayHaveAnyName() {
+    void handlesSpecialCharactersInGroupNames() {
         var names =
                 List.of(
                         "dc-1/transactions-pending",
@@ -320,11 +320,12 @@ class ConsoleIT {
                         "a?b=c");
         for (var name : names) {
             client.admin()
-                    .setOffsets(name, Map.of(new TopicPartition("payments", 1), 1L), Map.of());
+                    .alterGroupOffsets(
+                            name, Map.of(new TopicPartition("payments", 1), 1L), Map.of());
             page.show("groups?q=" + java.net.URLEncoder.encode(name, StandardCharsets.UTF_8));
             page.awaitText(name);
-            page.press(name);
-            Await.until(
+            page.click(name);
+            AwaitCondition.until(
                     "the page is that of " + name,
                     () ->
                             browser.run("return document.querySelector('h1').textContent")
@@ -339,14 +340,14 @@ class ConsoleIT {
 
     @Test
     @Order(6)
-    void afterAMinuteThereAreCurves() {
+    void overviewDrawsChartsAfterOneMinute() {
         page.show("overview");
-        Await.until(
+        AwaitCondition.until(
                 "a curve is drawn",
                 () ->
                         browser.run("return String(!!document.querySelector('.chart canvas'))")
                                 .equals("true"));
-        browser.picture(picture("overview"));
+        browser.screenshot(screenshotPath("overview"));
         assertThat(browser.log()).isEmpty();
     }
 }

@@ -64,33 +64,34 @@ class ConsoleInputsIT {
         console.createTopic("logs", 8);
         console.produce(
                 List.of(
-                        ProducerRecord.ofUtf8("logs", "an older needle").toPartition(0),
-                        ProducerRecord.ofUtf8("logs", "the needle of today").toPartition(7)));
+                        ProducerRecord.ofUtf8("logs", "an older needle").withPartition(0),
+                        ProducerRecord.ofUtf8("logs", "the needle of today").withPartition(7)));
         console.load("topics");
         page.holdRequests("\"partition\":0,\"filter\"");
         page.captureDownloads();
 
         page.show(records("logs", "needle"));
         page.awaitText("the needle of today");
-        page.press("Stop");
+        page.click("Stop");
         page.awaitText("Earlier");
 
         assertThat(page.text("main"))
                 .contains("the needle of today", "1 found so far")
                 .doesNotContain("Nothing matches");
-        page.check("search-stopped");
+        page.assertAccessible("search-stopped");
 
-        page.press("Export");
+        page.click("Export");
         page.awaitText("Save the file");
-        page.press("Save the file");
-        Await.until("the export has a match", () -> page.text("dialog").contains("1 found"));
-        page.press("Stop and save");
+        page.click("Save the file");
+        AwaitCondition.until(
+                "the export has a match", () -> page.text("dialog").contains("1 found"));
+        page.click("Stop and save");
         assertThat(page.download()).contains("the needle of today").doesNotContain("older");
         page.awaitText("Saved 1 record. The search was stopped");
-        page.press("Close");
+        page.click("Close");
 
         page.browser().run("releaseRequests()");
-        page.press("Earlier");
+        page.click("Earlier");
         page.awaitText("2 in all");
         assertThat(page.text(".records tbody")).containsSubsequence("today", "older");
     }
@@ -115,14 +116,14 @@ class ConsoleInputsIT {
         console.load(records("merged", ""));
         page.captureDownloads();
 
-        page.press("Earlier");
+        page.click("Earlier");
         page.awaitText("n600;");
         assertThat(page.text(".records tbody"))
                 .containsSubsequence(newestFirst.subList(0, 100))
                 .doesNotContain("n599;");
 
-        page.press("Export");
-        page.press("Save the file");
+        page.click("Export");
+        page.click("Save the file");
         assertThat(page.download()).containsSubsequence(newestFirst).hasLineCount(702);
     }
 
@@ -134,7 +135,7 @@ class ConsoleInputsIT {
         page.awaitText("1 in all");
         var elapsedMs =
                 page.browser()
-                        .runLong(
+                        .runAsync(
                                 """
                                 const done = arguments[0], start = performance.now();
                                 const look = () => document.querySelector("pre")?.textContent.includes("THE END")
@@ -159,7 +160,7 @@ class ConsoleInputsIT {
                                 "document.querySelector('pre').textContent.includes(arguments[0])",
                                 body))
                 .isTrue();
-        page.check("korean");
+        page.assertAccessible("korean");
 
         assertThat(
                         timeToOpen(
@@ -202,7 +203,7 @@ class ConsoleInputsIT {
 
         page.awaitText("2,001 headers in all");
         assertThat(page.text(".inside dl")).containsSubsequence("retry", "again", "retry", "again");
-        page.check("long-key");
+        page.assertAccessible("long-key");
     }
 
     @Test
@@ -239,7 +240,7 @@ class ConsoleInputsIT {
                         "text It begins here",
                         "invoice\\u202efdp.exe")
                 .doesNotContain("schema");
-        page.check("previews");
+        page.assertAccessible("previews");
     }
 
     @Test
@@ -254,10 +255,10 @@ class ConsoleInputsIT {
                                 .consumer(
                                         ConsumerConfig.builder(group)
                                                 .topics("invoices")
-                                                .instanceId(name)
+                                                .groupInstanceId(name)
                                                 .build()));
             }
-            Await.until(
+            AwaitCondition.until(
                     "both members have joined",
                     () -> {
                         members.forEach(member -> member.poll(Duration.ofMillis(50)));
@@ -265,13 +266,13 @@ class ConsoleInputsIT {
                     });
             console.load("groups");
             for (int width : List.of(1280, 390)) {
-                page.browser().size(width, 800);
+                page.browser().resize(width, 800);
                 page.show("groups");
                 page.awaitText(group);
-                page.check("long-group-" + width);
+                page.assertAccessible("long-group-" + width);
                 page.show("group?name=" + group);
                 page.awaitText("billing-worker-1");
-                page.check("long-members-" + width);
+                page.assertAccessible("long-members-" + width);
             }
             assertThat(page.text(".foot")).as("the time zone on a phone").contains("UTC");
         } finally {
@@ -280,7 +281,7 @@ class ConsoleInputsIT {
     }
 
     @Test
-    void overviewShowsTheWorstLateGroupsAndNamesTheirMembers() {
+    void overviewShowsMostLaggingGroupsAndTheirMembers() {
         var members = new ArrayList<Consumer>();
         try {
             for (int i = 1; i <= 5; i++) {
@@ -289,13 +290,15 @@ class ConsoleInputsIT {
                 long timeMs = System.currentTimeMillis() - Duration.ofMinutes(20L * i).toMillis();
                 console.produce(
                         List.of(new ProducerRecord(name, 0, null, new byte[1], List.of(), timeMs)));
-                console.client().admin().setOffsets(name, Map.of(new TopicPartition(name, 0), 0L));
+                console.client()
+                        .admin()
+                        .alterGroupOffsets(name, Map.of(new TopicPartition(name, 0), 0L));
                 members.add(
                         console.client()
                                 .consumer(
                                         ConsumerConfig.builder(name)
                                                 .topics(name)
-                                                .instanceId("billing-worker-" + i)
+                                                .groupInstanceId("billing-worker-" + i)
                                                 .build()));
             }
             console.load("overview");
@@ -305,19 +308,19 @@ class ConsoleInputsIT {
             assertThat(page.text(".find"))
                     .containsSubsequence("late-5 is", "late-4 is", "late-3 is")
                     .doesNotContain("late-2");
-            page.check("late-groups");
+            page.assertAccessible("late-groups");
         } finally {
             members.forEach(Consumer::close);
         }
     }
 
     @Test
-    void paceChartIsScaledToRecentRatesInsteadOfAnOldBurst() {
+    void rateChartScalesToRecentRatesNotOldBurst() {
         console.load("overview");
 
         var ceiling =
                 page.browser()
-                        .runLong(
+                        .runAsync(
                                 """
                                 const arrived = [400, ...Array(20).fill(15)], handled = Array(21).fill(5);
                                 import("./group.js").then(module => arguments[0](String(module.paceCeiling([arrived, handled]))));
@@ -332,14 +335,14 @@ class ConsoleInputsIT {
         console.createTopic("old-shipping", 1);
         console.client()
                 .admin()
-                .setOffsets("shipping", Map.of(new TopicPartition("old-shipping", 0), 0L));
+                .alterGroupOffsets("shipping", Map.of(new TopicPartition("old-shipping", 0), 0L));
         console.load("groups");
         page.awaitText("shipping");
 
         page.browser().run("document.querySelector('[data-find]').click()");
         page.enter("dialog input", "ship");
 
-        Await.until(
+        AwaitCondition.until(
                 "the group comes first",
                 () ->
                         page.text("dialog table")
@@ -348,7 +351,7 @@ class ConsoleInputsIT {
     }
 
     @Test
-    void hugeNumbersAndExpensiveFiltersGetAnAnswer() {
+    void filtersHandleHugeNumbersAndExpensivePatterns() {
         console.createTopic("numbers", 1);
         console.produce(
                 List.of(
@@ -367,7 +370,7 @@ class ConsoleInputsIT {
     }
 
     @Test
-    void foreignPagesCannotMakeTheNodeWork() throws IOException {
+    void rejectsCrossOriginRequests() throws IOException {
         var foreign =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         foreign.createContext(
@@ -393,7 +396,7 @@ class ConsoleInputsIT {
 
                 page.browser().open("http://evil.example:" + foreign.getAddress().getPort());
                 page.browser()
-                        .runLong(
+                        .runAsync(
                                 """
                                 const frame = Object.assign(document.createElement("iframe"), { src: arguments[0] });
                                 frame.onload = () => arguments[1]("loaded");

@@ -46,7 +46,9 @@ class ConsoleOfflinePartitionIT {
         console.produce(
                 IntStream.range(0, 6)
                         .mapToObj(
-                                i -> ProducerRecord.ofUtf8("single", "record " + i).toPartition(i))
+                                i ->
+                                        ProducerRecord.ofUtf8("single", "record " + i)
+                                                .withPartition(i))
                         .toList());
         var online =
                 IntStream.range(0, 6)
@@ -55,7 +57,7 @@ class ConsoleOfflinePartitionIT {
                         .toList();
         assertThat(online).hasSize(4);
         var first = new TopicPartition("single", online.getFirst());
-        client.admin().setOffsets("readers", Map.of(first, 1L));
+        client.admin().alterGroupOffsets("readers", Map.of(first, 1L));
         console.load("overview");
         console.cluster().node(3).kill();
         page.awaitText("2 partitions have no leader");
@@ -68,30 +70,30 @@ class ConsoleOfflinePartitionIT {
         console.produce(
                 List.of(
                         ProducerRecord.ofUtf8("single", "just arrived")
-                                .toPartition(first.partition())));
+                                .withPartition(first.partition())));
         page.awaitText("just arrived");
-        page.check("offline-partitions");
+        page.assertAccessible("offline-partitions");
 
-        page.press("Export");
-        page.press("Save the file");
+        page.click("Export");
+        page.click("Save the file");
         assertThat(page.download()).hasLineCount(5 + 2);
         page.awaitText("are incomplete in the file");
-        page.press("Close");
+        page.click("Close");
 
-        page.press("Re-send");
+        page.click("Re-send");
         page.enter("dialog input", "copies");
-        page.press("Send 5 records");
+        page.click("Send 5 records");
         page.awaitText("Incomplete: sent 5 records to copies.");
         assertThat(page.text("dialog")).contains("are left out");
-        page.press("Close");
+        page.click("Close");
 
         page.show("group?name=readers");
         page.awaitText("single");
-        page.press("Reset offsets");
+        page.click("Reset offsets");
         page.awaitText("are left out");
-        page.check("offline-reset");
-        page.press("Read 1 again");
-        Await.until(
+        page.assertAccessible("offline-reset");
+        page.click("Read 1 again");
+        AwaitCondition.until(
                 "the offset is reset",
                 () ->
                         client.admin().describeGroup("readers").partitions().stream()
@@ -101,9 +103,9 @@ class ConsoleOfflinePartitionIT {
                                                         && each.committedOffset().orElse(-1) == 0));
 
         page.show("topic?name=single&tab=records");
-        page.press("Delete…");
+        page.click("Delete…");
         page.enter("dialog select", "all");
-        page.press("Delete 5 records");
+        page.click("Delete 5 records");
         page.awaitText("Deleted 5 records.");
         assertThat(page.text("dialog")).contains("are unchanged");
     }

@@ -9,25 +9,25 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Operates the console in a [Browser]. Not thread-safe.
-record ConsolePage(Browser browser) {
+/// Operates the console in a [HeadlessBrowser]. Not thread-safe.
+record ConsolePage(HeadlessBrowser browser) {
 
     /// Places nodes on loopback, with additional configuration `lines` for node 1.
-    static Cluster.Place firstNodeWith(String lines) {
-        return new Cluster.Place() {
+    static ProcessCluster.NodeEnvironment firstNodeWith(String extraConfig) {
+        return new ProcessCluster.NodeEnvironment() {
             @Override
             public String host(int node) {
                 return "127.0.0.1";
             }
 
             @Override
-            public List<String> prefix(int node) {
+            public List<String> commandPrefix(int node) {
                 return List.of();
             }
 
             @Override
-            public String lines(int node) {
-                return node == 1 ? lines : "console.enable=false";
+            public String extraConfig(int node) {
+                return node == 1 ? extraConfig : "console.enable=false";
             }
         };
     }
@@ -55,7 +55,7 @@ record ConsolePage(Browser browser) {
 
     void awaitText(String text) {
         try {
-            Await.until(
+            AwaitCondition.until(
                     "the page says: " + text,
                     () -> isTrue("document.body.innerText.includes(arguments[0])", text));
         } catch (AssertionError e) {
@@ -65,7 +65,7 @@ record ConsolePage(Browser browser) {
 
     /// Clicks the first enabled button or link whose text begins with `text`, as soon as there is
     /// one. If a dialog is open, only its buttons count.
-    void press(String text) {
+    void click(String text) {
         var script =
                 """
                 const scope = document.querySelector("dialog[open]") ?? document.querySelector("main");
@@ -74,12 +74,13 @@ record ConsolePage(Browser browser) {
                 found?.click();
                 return String(!!found);
                 """;
-        Await.until("there is " + text, () -> Boolean.parseBoolean(browser.run(script, text)));
+        AwaitCondition.until(
+                "there is " + text, () -> Boolean.parseBoolean(browser.run(script, text)));
     }
 
     /// Sets the value of an input or a select, as soon as there is one.
     void enter(String selector, String value) {
-        Await.until(
+        AwaitCondition.until(
                 "there is " + selector,
                 () -> isTrue("document.querySelector(arguments[0])", selector));
         browser.run(
@@ -120,19 +121,19 @@ record ConsolePage(Browser browser) {
     }
 
     String download() {
-        Await.until("a file is saved", () -> isTrue("window.downloaded"));
-        return browser.runLong("downloaded.text().then(arguments[0])");
+        AwaitCondition.until("a file is saved", () -> isTrue("window.downloaded"));
+        return browser.runAsync("downloaded.text().then(arguments[0])");
     }
 
     /// Asserts that axe-core finds no violation and nothing scrolls sideways, and saves a
     /// screenshot as `target/console/NAME.png`.
-    void check(String name) {
-        browser.picture(Path.of("target/console", name + ".png"));
+    void assertAccessible(String name) {
+        browser.screenshot(Path.of("target/console", name + ".png"));
         if (!isTrue("window.axe")) {
             browser.run(axe());
         }
         var violations =
-                browser.runLong(
+                browser.runAsync(
                         """
                         const done = arguments[0];
                         const describe = v => `${v.id}: ${v.nodes[0].target} ${v.nodes[0].failureSummary}`;

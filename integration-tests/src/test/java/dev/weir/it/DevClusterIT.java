@@ -20,24 +20,24 @@ import java.util.stream.StreamSupport;
 
 class DevClusterIT {
 
-    private static final int END_SECONDS = 60;
+    private static final int EXIT_TIMEOUT_SECONDS = 60;
 
     @TempDir Path directory;
 
     @Test
     @Tag("long")
-    void devRunsThreeNodesReportsOneThatDiesAndKeepsTheData() throws Exception {
+    void devClusterSurvivesNodeFailureAndKeepsDataAcrossRestart() throws Exception {
         // Given a cluster with a topic of three replicas
         var dev = start();
-        var err = Cli.read(dev.getErrorStream());
+        var err = CliRunner.read(dev.getErrorStream());
         JsonObject ready;
         try {
             ready = readyLine(dev);
             assertThat(ready.getAsJsonArray("nodes")).hasSize(3);
             var bootstrap = ready.get("bootstrap").getAsString();
-            Cli.run("topic", "create", "kept", "--partitions", "1", "--bootstrap", bootstrap)
+            CliRunner.run("topic", "create", "kept", "--partitions", "1", "--bootstrap", bootstrap)
                     .assertSucceeded();
-            Cli.runWithInput(
+            CliRunner.runWithInput(
                             "one\ntwo\n".getBytes(UTF_8),
                             "produce",
                             "kept",
@@ -50,7 +50,7 @@ class DevClusterIT {
             var victim = node(ready, 2);
             var process = ProcessHandle.of(victim.get("pid").getAsLong()).orElseThrow();
             process.destroyForcibly();
-            process.onExit().get(END_SECONDS, TimeUnit.SECONDS);
+            process.onExit().get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
             // Then the others serve, and dev says how to start it
             assertThat(consume(bootstrap)).isEqualTo("one\ntwo\n");
@@ -65,20 +65,22 @@ class DevClusterIT {
         }
 
         // And the directory starts again with its ports and its data
-        var again = start();
-        var errAgain = Cli.read(again.getErrorStream());
+        var restarted = start();
+        var restartedErr = CliRunner.read(restarted.getErrorStream());
         try {
-            var readyAgain = readyLine(again);
-            assertThat(node(readyAgain, 2).get("address")).isEqualTo(node(ready, 2).get("address"));
-            assertThat(consume(readyAgain.get("bootstrap").getAsString())).isEqualTo("one\ntwo\n");
-            assertThat(stop(again)).as(() -> new String(errAgain.join(), UTF_8)).isZero();
+            var restartedReady = readyLine(restarted);
+            assertThat(node(restartedReady, 2).get("address"))
+                    .isEqualTo(node(ready, 2).get("address"));
+            assertThat(consume(restartedReady.get("bootstrap").getAsString()))
+                    .isEqualTo("one\ntwo\n");
+            assertThat(stop(restarted)).as(() -> new String(restartedErr.join(), UTF_8)).isZero();
         } finally {
-            again.toHandle().destroyForcibly();
+            restarted.toHandle().destroyForcibly();
         }
     }
 
     private Process start() {
-        return Cli.start("dev", "--dir", directory.toString(), "--base-port", "0");
+        return CliRunner.start("dev", "--dir", directory.toString(), "--base-port", "0");
     }
 
     private static JsonObject readyLine(Process dev) throws IOException {
@@ -92,7 +94,7 @@ class DevClusterIT {
     }
 
     private static String consume(String bootstrap) {
-        return Cli.run(
+        return CliRunner.run(
                         "consume",
                         "kept",
                         "--from-beginning",
@@ -105,7 +107,14 @@ class DevClusterIT {
 
     private static long replicas(String bootstrap) {
         var topic =
-                Cli.run("topic", "describe", "kept", "--output", "json", "--bootstrap", bootstrap)
+                CliRunner.run(
+                                "topic",
+                                "describe",
+                                "kept",
+                                "--output",
+                                "json",
+                                "--bootstrap",
+                                bootstrap)
                         .assertSucceeded()
                         .lastLineAsJson();
         var partition = topic.getAsJsonArray("partitions").get(0).getAsJsonObject();
@@ -117,7 +126,7 @@ class DevClusterIT {
     private static int stop(Process dev) throws InterruptedException {
         // Not Process.destroy, which closes the streams as well.
         dev.toHandle().destroy();
-        assertThat(dev.waitFor(END_SECONDS, TimeUnit.SECONDS)).as("dev stops").isTrue();
+        assertThat(dev.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)).as("dev stops").isTrue();
         return dev.exitValue();
     }
 }

@@ -20,7 +20,7 @@ class DevScriptIT {
     @TempDir Path directory;
 
     @Test
-    void aChangedFileIsCompiledAndRunsBeforeWhatWasBuilt() throws IOException {
+    void compilesAndRunsChangedSourceFiles() throws IOException {
         // Given the sources of the build, older than it, in a tree of their own
         Files.createDirectories(directory.resolve("broker-node/target"));
         copy("broker-node/target/weir.jar", "broker-node/target");
@@ -41,10 +41,11 @@ class DevScriptIT {
     }
 
     private String run() {
-        return Shell.run(directory.resolve("weir-dev").toString(), "proto", "--help");
+        return ShellCommand.run(directory.resolve("weir-dev").toString(), "proto", "--help");
     }
 
     private void copy(String from, String into) {
-        Shell.run("cp", "-a", SOURCES.resolve(from).toString(), directory.resolve(into).toString());
+        ShellCommand.run(
+                "cp", "-a", SOURCES.resolve(from).toString(), directory.resolve(into).toString());
     }
 }

@@ -27,7 +27,7 @@ class DevTestCommandIT {
     @BeforeEach
     void createTree() throws IOException {
         for (var name : new String[] {"pom.xml", "mvnw", "weir-dev", ".mvn"}) {
-            Shell.run("cp", "-a", ROOT.resolve(name).toString(), tree.toString());
+            ShellCommand.run("cp", "-a", ROOT.resolve(name).toString(), tree.toString());
         }
         var modules = Pattern.compile("<module>(.*)</module>");
         for (var module :

@@ -20,30 +20,30 @@ class DistributionIT {
     @TempDir Path directory;
 
     @Test
-    void itHasTheProgramTheClientAndTheProtosWithTheirChecksums() throws IOException {
-        assertThat(Files.mismatch(DIST.resolve("weir"), Binary.FILE)).isEqualTo(-1);
+    void containsBinaryClientAndProtosWithValidChecksums() throws IOException {
+        assertThat(Files.mismatch(DIST.resolve("weir"), WeirBinary.FILE)).isEqualTo(-1);
         assertThat(names(DIST))
                 .contains("weir.service", "SHA256SUMS")
                 .containsPattern("\\bapi-proto-.*\\.jar")
                 .containsPattern("\\bclient-.*\\.jar")
                 .containsPattern("\\brecord-format-.*\\.jar");
 
-        Shell.run("sh", "-c", "cd " + DIST + " && sha256sum --check --strict SHA256SUMS");
+        ShellCommand.run("sh", "-c", "cd " + DIST + " && sha256sum --check --strict SHA256SUMS");
     }
 
     @Test
-    void theArchiveOfProtosIsWhatTheProgramWrites() throws IOException {
+    void protoArchiveMatchesOutputOfProtoCommand() throws IOException {
         var archived = Files.createDirectory(directory.resolve("archived")).toString();
         var written = directory.resolve("written").toString();
 
-        Shell.run("sh", "-c", "tar -xzf " + DIST + "/weir-protos-*.tar.gz -C " + archived);
-        Cli.run("proto", written).assertSucceeded();
+        ShellCommand.run("sh", "-c", "tar -xzf " + DIST + "/weir-protos-*.tar.gz -C " + archived);
+        CliRunner.run("proto", written).assertSucceeded();
 
-        assertThat(Shell.output("diff", "-r", archived, written)).isEmpty();
+        assertThat(ShellCommand.output("diff", "-r", archived, written)).isEmpty();
     }
 
-    private static String names(Path below) throws IOException {
-        try (var files = Files.list(below)) {
+    private static String names(Path parent) throws IOException {
+        try (var files = Files.list(parent)) {
             return files.map(file -> file.getFileName().toString()).collect(joining("\n"));
         }
     }

@@ -42,15 +42,15 @@ import java.util.stream.Stream;
 class DivergedMetadataIT {
 
     private static final List<String> BEFORE = records("before");
-    private static final List<String> FORGOTTEN = records("forgotten");
+    private static final List<String> LOST = records("forgotten");
     private static final List<String> AFTER = records("after");
 
-    private Cluster cluster;
+    private ProcessCluster cluster;
 
     @BeforeEach
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void forkTheHistory(@TempDir Path directory) throws IOException {
-        cluster = Cluster.start(directory, 3);
+    void forkMetadataHistory(@TempDir Path directory) throws IOException {
+        cluster = ProcessCluster.start(directory, 3);
         var first = cluster.node(1);
         var flushed = first.home().resolve("flushed");
         try (var client = cluster.connect()) {
@@ -62,9 +62,9 @@ class DivergedMetadataIT {
             cluster.node(3).kill();
             copy(first.dataDir(), flushed);
             first.resume();
-            produce(client, "old", FORGOTTEN);
-            Await.until("topic new", () -> createsTopic("new"));
-            produce(client, "new", FORGOTTEN);
+            produce(client, "old", LOST);
+            AwaitCondition.until("topic new", () -> tryCreateTopic("new"));
+            produce(client, "new", LOST);
         }
         first.kill();
         cluster.node(2).kill();
@@ -77,8 +77,9 @@ class DivergedMetadataIT {
         var files = logFiles(cluster.node(2));
         cluster.node(2).start();
 
-        Await.until("health names the divergence", () -> health().contains("have diverged"));
-        Await.until(
+        AwaitCondition.until(
+                "health names the divergence", () -> health().contains("have diverged"));
+        AwaitCondition.until(
                 "node 2 says what differs",
                 () -> cluster.node(2).logText().contains("Topics only on node 2: new"));
         assertThat(health()).contains("unhealthy", "METADATA_DIVERGED");
@@ -96,7 +97,7 @@ class DivergedMetadataIT {
     void discardingTheMajorityRecoversAcknowledgedRecords() {
         assertThat(health(2)).contains("have diverged", "Topics only on node 2: new");
         assertThat(discard(1).err()).contains("in use");
-        cluster.nodes().forEach(ClusterNode::kill);
+        cluster.nodes().forEach(ClusterNodeProcess::kill);
 
         discard(1).assertSucceeded();
         discard(3).assertSucceeded();
@@ -104,10 +105,10 @@ class DivergedMetadataIT {
 
         try (var client = cluster.connect()) {
             cluster.awaitInSync(client, "old");
-            assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, FORGOTTEN));
-            assertThat(read(client, "new", 100)).isEqualTo(FORGOTTEN);
+            assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, LOST));
+            assertThat(read(client, "new", 100)).isEqualTo(LOST);
         }
-        Await.until("the divergence is over", () -> !health().contains("have diverged"));
+        AwaitCondition.until("the divergence is over", () -> !health().contains("have diverged"));
     }
 
     @Test
@@ -118,7 +119,8 @@ class DivergedMetadataIT {
         discard(2).assertSucceeded();
         start(2);
 
-        Await.until("health is green", () -> cluster.run("cluster", "health").exitCode() == 0);
+        AwaitCondition.until(
+                "health is green", () -> cluster.run("cluster", "health").exitCode() == 0);
         cluster.node(1).kill();
         try (var client = cluster.connect()) {
             assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, AFTER));
@@ -127,13 +129,14 @@ class DivergedMetadataIT {
 
     @Test
     void discardingEveryHistoryStartsNoEmptyClusterAndCanBeUndone() throws IOException {
-        cluster.nodes().forEach(ClusterNode::kill);
+        cluster.nodes().forEach(ClusterNodeProcess::kill);
         cluster.nodes().forEach(node -> discard(node.id()).assertSucceeded());
         var data = cluster.node(2).dataDir();
         var name = discardedName(data);
-        cluster.nodes().forEach(ClusterNode::start);
+        cluster.nodes().forEach(ClusterNodeProcess::start);
 
-        Await.until("health names the cause", () -> health().contains("no voter has a metadata"));
+        AwaitCondition.until(
+                "health names the cause", () -> health().contains("no voter has a metadata"));
 
         cluster.node(2).kill();
         discard(2).assertSucceeded();
@@ -145,8 +148,8 @@ class DivergedMetadataIT {
 
         try (var client = cluster.connect()) {
             cluster.awaitInSync(client, "old");
-            assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, FORGOTTEN));
-            assertThat(read(client, "new", 100)).isEqualTo(FORGOTTEN);
+            assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, LOST));
+            assertThat(read(client, "new", 100)).isEqualTo(LOST);
         }
     }
 
@@ -165,19 +168,19 @@ class DivergedMetadataIT {
         }
     }
 
-    private boolean createsTopic(String name) {
+    private boolean tryCreateTopic(String name) {
         var result = cluster.run("topic", "create", name, "--partitions", "1");
         return result.exitCode() == 0 || result.err().contains("exists");
     }
 
     private void start(int... ids) {
         var nodes = Arrays.stream(ids).mapToObj(cluster::node).toList();
-        nodes.forEach(ClusterNode::start);
-        nodes.forEach(ClusterNode::awaitReady);
+        nodes.forEach(ClusterNodeProcess::start);
+        nodes.forEach(ClusterNodeProcess::awaitReady);
     }
 
-    private Cli.Result discard(int id) {
-        return Cli.run(
+    private CliRunner.Result discard(int id) {
+        return CliRunner.run(
                 "discard-history", "--config", cluster.node(id).config().toString(), "--execute");
     }
 
@@ -186,13 +189,13 @@ class DivergedMetadataIT {
     }
 
     private String health(int id) {
-        var result = Cli.run("cluster", "health", "--bootstrap", cluster.node(id).address());
+        var result = CliRunner.run("cluster", "health", "--bootstrap", cluster.node(id).address());
         return new String(result.out(), UTF_8) + result.err();
     }
 
     /// Returns a hash of each segment of a partition, and of the metadata log without its unused
     /// space, which a start may cut.
-    private static Map<Path, Integer> logFiles(ClusterNode node) throws IOException {
+    private static Map<Path, Integer> logFiles(ClusterNodeProcess node) throws IOException {
         var hashes = new TreeMap<Path, Integer>();
         try (var paths = Files.walk(node.dataDir())) {
             for (var path : paths.filter(Files::isRegularFile).toList()) {
@@ -234,7 +237,7 @@ class DivergedMetadataIT {
         var values = new ArrayList<String>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition(topic, 0), StartPosition.EARLIEST);
-            Await.until(
+            AwaitCondition.until(
                     count + " records",
                     () -> {
                         for (var fetched : reader.poll(Duration.ofMillis(200))) {

@@ -24,45 +24,48 @@ class DnsOutageIT {
 
     @TempDir Path directory;
 
-    /// @param isSilent whether queries time out, instead of failing at once
+    /// @param queriesTimeOut whether queries time out, instead of failing at once
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void controllerFailsOverDuringAnOutage(boolean isSilent) throws IOException {
+    void controllerFailsOverDuringAnOutage(boolean queriesTimeOut) throws IOException {
         var server = "127.53.53." + ThreadLocalRandom.current().nextInt(1, 255);
         var names = "127.0.0.1 w1.test w2.test w3.test\n";
         var hosts = Files.writeString(directory.resolve("hosts"), LOCAL_HOSTS + names);
         Files.writeString(
                 directory.resolve("resolv.conf"),
                 "nameserver " + server + "\noptions timeout:5 attempts:1\n");
-        try (var cluster = Cluster.start(directory, 3, new Named());
+        try (var cluster = ProcessCluster.start(directory, 3, new HostnameEnvironment());
                 var client = cluster.connect();
-                var _ = isSilent ? new DatagramSocket(new InetSocketAddress(server, 53)) : null) {
+                var _ =
+                        queriesTimeOut
+                                ? new DatagramSocket(new InetSocketAddress(server, 53))
+                                : null) {
             cluster.createTopic(client, "t", 3);
 
             Files.writeString(hosts, LOCAL_HOSTS);
-            Await.until(
+            AwaitCondition.until(
                     "every node fails to resolve every name",
                     Duration.ofMinutes(2),
-                    () -> cluster.nodes().stream().allMatch(DnsOutageIT::hasNoticedTheOutage));
+                    () -> cluster.nodes().stream().allMatch(DnsOutageIT::hasLoggedOutage));
             cluster.node(cluster.controller(client)).kill();
 
             cluster.awaitServing(client);
-            try (var load = Load.start("t", 3, cluster.connection())) {
+            try (var load = VerifiableWorkload.start("t", 3, cluster.connection())) {
                 load.awaitMore(100);
-                load.finish();
+                load.stopAndVerify();
             }
         }
     }
 
-    private static boolean hasNoticedTheOutage(ClusterNode node) {
+    private static boolean hasLoggedOutage(ClusterNodeProcess node) {
         var log = node.logText();
         return List.of(1, 2, 3).stream().allMatch(id -> log.contains("Cannot resolve w" + id));
     }
 
-    private final class Named extends Cluster.Here {
+    private final class HostnameEnvironment extends ProcessCluster.LoopbackEnvironment {
 
         @Override
-        public List<String> prefix(int node) {
+        public List<String> commandPrefix(int node) {
             var script =
                     "mount --bind \"$0/hosts\" /etc/hosts && mount --bind \"$0/resolv.conf\""
                             + " /etc/resolv.conf && exec \"$@\"";

@@ -8,7 +8,7 @@ import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicDescription;
-import dev.weir.it.ExampleProgram.Language;
+import dev.weir.it.ExampleProcess.Language;
 
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
@@ -39,24 +39,24 @@ class ExamplesIT {
 
     @Test
     @Tag("long")
-    void theOneInJavaOutlivesALeaderAndItsCoordinator() {
-        outlivesALeaderAndItsCoordinator(Language.JAVA);
+    void javaExampleSurvivesLeaderAndCoordinatorFailure() {
+        assertSurvivesLeaderAndCoordinatorFailure(Language.JAVA);
     }
 
     @Tag("examples")
     @ParameterizedTest
     @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
-    void theOthersOutliveALeaderAndTheirCoordinator(Language language) {
-        outlivesALeaderAndItsCoordinator(language);
+    void otherExamplesSurviveLeaderAndCoordinatorFailure(Language language) {
+        assertSurvivesLeaderAndCoordinatorFailure(language);
     }
 
-    private void outlivesALeaderAndItsCoordinator(Language language) {
-        try (var cluster = Cluster.start(directory, 3);
+    private void assertSurvivesLeaderAndCoordinatorFailure(Language language) {
+        try (var cluster = ProcessCluster.start(directory, 3);
                 var client = cluster.connect()) {
             cluster.createTopic(client, TOPIC, 3);
             var nodes = cluster.bootstrap();
             var orders = orders(0, 400);
-            try (var _ = Load.startInBackground(cluster, client);
+            try (var _ = VerifiableWorkload.startInBackground(cluster, client);
                     var consumer = consumer(language, nodes);
                     var producer = producer(language, nodes)) {
 
@@ -78,31 +78,34 @@ class ExamplesIT {
                 assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
                 awaitCommitted(cluster);
             }
-            goesOnWhereItEnded(language, nodes);
+            assertResumesFromCommittedOffsets(language, nodes);
         }
     }
 
     @Test
     @Tag("long")
-    void theOneInJavaTakesRecordsOfAnySize() {
-        takesRecordsOfAnySize(Language.JAVA);
+    void javaExampleHandlesRecordsOfAnySize() {
+        assertHandlesRecordsOfAnySize(Language.JAVA);
     }
 
     @Tag("examples")
     @ParameterizedTest
     @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
-    void theOthersTakeRecordsOfAnySize(Language language) {
-        takesRecordsOfAnySize(language);
+    void otherExamplesHandleRecordsOfAnySize(Language language) {
+        assertHandlesRecordsOfAnySize(language);
     }
 
     /// gRPC's libraries take messages of 4 MiB unless they are told otherwise, and no example
     /// tells.
-    private void takesRecordsOfAnySize(Language language) {
-        try (var cluster = Cluster.start(directory, 1);
+    private void assertHandlesRecordsOfAnySize(Language language) {
+        try (var cluster = ProcessCluster.start(directory, 1);
                 var client = cluster.connect()) {
             client.admin().createTopic(new NewTopic(TOPIC, 1, 1, Map.of()), false);
             var orders =
-                    Stream.of(ofBytes(1, 20), ofBytes(10_000, 1_200), ofBytes(900_000, 8))
+                    Stream.of(
+                                    ordersOfSize(1, 20),
+                                    ordersOfSize(10_000, 1_200),
+                                    ordersOfSize(900_000, 8))
                             .flatMap(List::stream)
                             .toList();
             try (var producer = producer(language, cluster.bootstrap())) {
@@ -117,7 +120,7 @@ class ExamplesIT {
     }
 
     /// Orders that differ in their first letter, or in the number that they begin with.
-    private static List<String> ofBytes(int sizeBytes, int count) {
+    private static List<String> ordersOfSize(int sizeBytes, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> sizeBytes == 1 ? Character.toString('a' + i) : i + " ")
                 .map(order -> order + "x".repeat(sizeBytes - order.length()))
@@ -126,13 +129,13 @@ class ExamplesIT {
 
     @Tag("examples")
     @Test
-    void theOneInPythonFindsTheOnlyNodeThatItReachesWhileALeaderDies() {
-        try (var network = Network.create(3);
-                var cluster = Cluster.start(directory, 3, network)) {
+    void pythonExampleUsesOnlyReachableNodeDuringLeaderFailure() {
+        try (var network = NamespaceNetwork.create(3);
+                var cluster = ProcessCluster.start(directory, 3, network)) {
             try (var client = cluster.connect()) {
                 cluster.createTopic(client, TOPIC, 3);
                 assertThat(
-                                Cluster.partitions(client, TOPIC).stream()
+                                ProcessCluster.partitions(client, TOPIC).stream()
                                         .map(TopicDescription.Partition::leader))
                         .doesNotHaveDuplicates();
             }
@@ -144,8 +147,8 @@ class ExamplesIT {
                 consumer.awaitPrinted(100);
 
                 // When only node 1 is left to them, and a leader dies
-                network.dropBoth(Network.CLIENT, 2);
-                network.dropBoth(Network.CLIENT, 3);
+                network.dropBoth(NamespaceNetwork.CLIENT, 2);
+                network.dropBoth(NamespaceNetwork.CLIENT, 3);
                 cluster.node(3).kill();
 
                 // Then they go on
@@ -154,12 +157,12 @@ class ExamplesIT {
                 assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
                 awaitCommitted(cluster);
             }
-            goesOnWhereItEnded(Language.PYTHON, nodes);
+            assertResumesFromCommittedOffsets(Language.PYTHON, nodes);
         }
     }
 
     /// A second run of the group gets what is new, and nothing else.
-    private static void goesOnWhereItEnded(Language language, String nodes) {
+    private static void assertResumesFromCommittedOffsets(Language language, String nodes) {
         var orders = orders(1_000, 1_100);
         try (var consumer = consumer(language, nodes);
                 var producer = producer(language, nodes)) {
@@ -170,12 +173,12 @@ class ExamplesIT {
         }
     }
 
-    private static ExampleProgram producer(Language language, String nodes) {
-        return ExampleProgram.start(language, "produce", nodes, TOPIC);
+    private static ExampleProcess producer(Language language, String nodes) {
+        return ExampleProcess.start(language, "produce", nodes, TOPIC);
     }
 
-    private static ExampleProgram consumer(Language language, String nodes) {
-        return ExampleProgram.start(language, "consume", nodes, TOPIC, GROUP);
+    private static ExampleProcess consumer(Language language, String nodes) {
+        return ExampleProcess.start(language, "consume", nodes, TOPIC, GROUP);
     }
 
     /// The orders of a range of numbers, the customer first.
@@ -190,8 +193,8 @@ class ExamplesIT {
         return orders.stream().collect(Collectors.groupingBy(order -> order.split(" ", 2)[0]));
     }
 
-    private static void awaitCommitted(Cluster cluster) {
-        Await.until(
+    private static void awaitCommitted(ProcessCluster cluster) {
+        AwaitCondition.until(
                 "all is committed",
                 () -> {
                     try {
@@ -209,8 +212,12 @@ class ExamplesIT {
                 });
     }
 
-    private static DescribeGroupResponse describeGroup(Cluster cluster) {
-        var node = cluster.nodes().stream().filter(ClusterNode::isAlive).findFirst().orElseThrow();
+    private static DescribeGroupResponse describeGroup(ProcessCluster cluster) {
+        var node =
+                cluster.nodes().stream()
+                        .filter(ClusterNodeProcess::isAlive)
+                        .findFirst()
+                        .orElseThrow();
         var channel = ManagedChannelBuilder.forTarget(node.address()).usePlaintext().build();
         try {
             var request = DescribeGroupRequest.newBuilder().setGroup(GROUP).build();

@@ -24,117 +24,121 @@ import java.nio.file.Path;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FailoverIT {
 
-    private Cluster cluster;
+    private ProcessCluster cluster;
     private WeirClient client;
 
     @BeforeAll
-    void startACluster(@TempDir Path directory) {
-        cluster = Cluster.start(directory, 3);
+    void startCluster(@TempDir Path directory) {
+        cluster = ProcessCluster.start(directory, 3);
         client = cluster.connect();
     }
 
     @AfterEach
-    void allNodesServe() {
-        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNode::start);
+    void restartStoppedNodes() {
+        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNodeProcess::start);
         cluster.awaitServing(client);
     }
 
     @AfterAll
-    void endIt() {
+    void stopCluster() {
         client.close();
         cluster.close();
     }
 
     @Test
-    void aKilledLeaderCostsNothing() {
+    void killingLeaderLosesNoRecords() {
         var topic = cluster.createTopicLedBy(client, "leader", false);
         var leader = cluster.leader(client, topic, 0);
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).kill();
             load.awaitMore(300);
-            Await.until("another leader", () -> cluster.leader(client, topic, 0) != leader);
+            AwaitCondition.until(
+                    "another leader", () -> cluster.leader(client, topic, 0) != leader);
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aKilledControllerCostsNothing() {
+    void killingControllerLosesNoRecords() {
         var topic = cluster.createTopicLedBy(client, "controller", false);
         var controller = cluster.controller(client);
         try (var load = load(topic, 1, controller)) {
             cluster.node(controller).kill();
             load.awaitMore(300);
-            Await.until("another controller", () -> cluster.controller(client) != controller);
+            AwaitCondition.until(
+                    "another controller", () -> cluster.controller(client) != controller);
 
             cluster.restart(controller);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aKilledLeaderThatIsTheControllerTooCostsNothing() {
+    void killingLeaderThatIsControllerLosesNoRecords() {
         var topic = cluster.createTopicLedBy(client, "both", true);
         var leader = cluster.leader(client, topic, 0);
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).kill();
             load.awaitMore(300);
-            Await.until("another leader", () -> cluster.leader(client, topic, 0) != leader);
+            AwaitCondition.until(
+                    "another leader", () -> cluster.leader(client, topic, 0) != leader);
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void allThreeKilledAtOnceComeBackWithEverything() {
+    void killingAllNodesLosesNoRecords() {
         cluster.createTopic(client, "all", 3);
         try (var load = load("all", 3, 0)) {
-            cluster.nodes().forEach(ClusterNode::signalKill);
-            cluster.nodes().forEach(ClusterNode::kill);
+            cluster.nodes().forEach(ClusterNodeProcess::signalKill);
+            cluster.nodes().forEach(ClusterNodeProcess::kill);
 
-            cluster.nodes().forEach(ClusterNode::start);
-            cluster.nodes().forEach(ClusterNode::awaitReady);
+            cluster.nodes().forEach(ClusterNodeProcess::start);
+            cluster.nodes().forEach(ClusterNodeProcess::awaitReady);
             load.awaitMore(300);
             cluster.awaitInSync(client, "all");
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aLeaderThatHangsIsReplacedAndDoesNoHarmWhenItGoesOn() {
+    void pausedLeaderIsReplacedAndRejoinsSafely() {
         var topic = cluster.createTopicLedBy(client, "zombie", false);
         var leader = cluster.leader(client, topic, 0);
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).pause();
             try {
                 load.awaitMore(300);
-                Await.until("another leader", () -> cluster.leader(client, topic, 0) != leader);
+                AwaitCondition.until(
+                        "another leader", () -> cluster.leader(client, topic, 0) != leader);
             } finally {
                 cluster.node(leader).resume();
             }
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aFollowerThatHangsHoldsUpNobodyWhoReadsFromIt() {
+    void pausedFollowerDoesNotBlockItsReaders() {
         var topic = cluster.createTopicLedBy(client, "hung", true);
         var follower = cluster.leader(client, topic, 0) % 3 + 1;
         try (var load = load(topic, 1, follower)) {
             cluster.node(follower).pause();
             try {
                 load.awaitMore(300);
-                load.finish();
+                load.stopAndVerify();
             } finally {
                 cluster.node(follower).resume();
             }
@@ -143,7 +147,7 @@ class FailoverIT {
 
     @Test
     @Tag("long")
-    void aRollingRestartIsSeenByNoClient() {
+    void rollingRestartCausesNoClientErrors() {
         cluster.createTopic(client, "rolling", 3);
         try (var load = load("rolling", 3, 0)) {
             for (var node : cluster.nodes()) {
@@ -154,25 +158,25 @@ class FailoverIT {
                 cluster.awaitInSync(client, "rolling");
                 load.awaitMore(100);
             }
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     /// Two clients: one dials leaders, the other one knows a node that stays and dials no other.
     ///
-    /// @param doomed who will fail; 0: every node
-    private Load load(String topic, int partitions, int doomed) {
-        var via =
+    /// @param failingNode who will fail; 0: every node
+    private VerifiableWorkload load(String topic, int partitions, int failingNode) {
+        var survivor =
                 cluster.nodes().stream()
-                        .filter(node -> node.id() != doomed)
+                        .filter(node -> node.id() != failingNode)
                         .findFirst()
                         .orElseThrow()
                         .address();
-        var known = doomed == 0 ? cluster.bootstrap() : via;
-        return Load.start(
+        var bootstrap = failingNode == 0 ? cluster.bootstrap() : survivor;
+        return VerifiableWorkload.start(
                 topic,
                 partitions,
                 cluster.connection(),
-                ConnectionConfig.of(known).withRouting(LeaderRouting.VIA_BOOTSTRAP));
+                ConnectionConfig.of(bootstrap).withRouting(LeaderRouting.VIA_BOOTSTRAP));
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import dev.weir.it.StormFault.Kind;
+import dev.weir.it.ChaosFault.Kind;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,95 +17,95 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// Fixed sequences of faults in a [Storm], most of which have broken other systems.
+/// Fixed sequences of faults in a [ChaosHarness], most of which have broken other systems.
 @Tag("faults")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class FaultSequencesIT {
 
-    /// Long enough for several samples after [HealthCheck#GRACE].
+    /// Long enough for several samples after [FalseHealthDetector#GRACE_PERIOD].
     private static final Duration LONG = Duration.ofSeconds(20);
 
     private static final Duration SHORT = Duration.ofSeconds(4);
 
-    private Storm storm;
+    private ChaosHarness harness;
 
     @BeforeEach
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory, TestInfo test)
             throws IOException {
-        storm = new Storm(test.getTestMethod().orElseThrow().getName(), directory);
+        harness = new ChaosHarness(test.getTestMethod().orElseThrow().getName(), directory);
     }
 
     @AfterEach
     void stop() {
-        if (storm != null) {
-            storm.close();
+        if (harness != null) {
+            harness.close();
         }
     }
 
     /// nats-io/nats-server#8519: writes never resumed, and the stream was reported as healthy.
     @Test
     void writesResumeWhenTheLeaderSurvivesARestartOfBothFollowers() {
-        var leader = storm.leader();
-        apply(StormFault.of(Kind.KILL, next(leader), next(next(leader))), LONG);
-        storm.finish();
+        var leader = harness.leader();
+        apply(ChaosFault.of(Kind.KILL, next(leader), next(next(leader))), LONG);
+        harness.finish();
     }
 
     /// nats-io/nats-server#7567: replicas diverged and acknowledged records were lost.
     @Test
     void nodeThatLostPowerFormsAMajorityWithAStaleNodeWithoutLoss() {
-        var crashed = storm.leader();
-        var pauseStale = StormFault.of(Kind.PAUSE, next(crashed));
-        var pauseCurrent = StormFault.of(Kind.PAUSE, next(next(crashed)));
-        var powerLoss = StormFault.of(Kind.POWER_LOSS, crashed);
+        var crashed = harness.leader();
+        var pauseStale = ChaosFault.of(Kind.PAUSE, next(crashed));
+        var pauseCurrent = ChaosFault.of(Kind.PAUSE, next(next(crashed)));
+        var powerLoss = ChaosFault.of(Kind.POWER_LOSS, crashed);
 
-        storm.inject(pauseStale);
-        storm.hold(SHORT);
-        storm.awaitWrites();
-        storm.inject(powerLoss);
-        storm.inject(pauseCurrent);
-        storm.repair(powerLoss);
-        storm.repair(pauseStale);
-        storm.hold(LONG);
-        storm.repair(pauseCurrent);
-        storm.finish();
+        harness.inject(pauseStale);
+        harness.hold(SHORT);
+        harness.awaitWrites();
+        harness.inject(powerLoss);
+        harness.inject(pauseCurrent);
+        harness.repair(powerLoss);
+        harness.repair(pauseStale);
+        harness.hold(LONG);
+        harness.repair(pauseCurrent);
+        harness.finish();
     }
 
     /// Hoverbear/old-raft-rs#27: a node that could send but not receive disrupted the others.
     @Test
     void writesContinueWhileTheControllerCanSendButNotReceive() {
-        var controller = storm.controller();
-        var first = StormFault.of(Kind.CUT_ONE_WAY, next(controller), controller);
-        var second = StormFault.of(Kind.CUT_ONE_WAY, next(next(controller)), controller);
+        var controller = harness.controller();
+        var first = ChaosFault.of(Kind.PARTITION_ONE_WAY, next(controller), controller);
+        var second = ChaosFault.of(Kind.PARTITION_ONE_WAY, next(next(controller)), controller);
 
-        storm.inject(first);
-        storm.inject(second);
-        storm.hold(LONG);
-        storm.awaitWrites();
-        storm.repair(first);
-        storm.repair(second);
-        storm.finish();
+        harness.inject(first);
+        harness.inject(second);
+        harness.hold(LONG);
+        harness.awaitWrites();
+        harness.repair(first);
+        harness.repair(second);
+        harness.finish();
     }
 
     /// The controller hears all nodes, so no node is fenced, but two of them cannot replicate.
     @Test
-    void cutThatTheControllerCannotSeeLosesNothing() {
-        var controller = storm.controller();
-        apply(StormFault.of(Kind.CUT_LINK, next(controller), next(next(controller))), LONG);
-        storm.finish();
+    void networkPartitionInvisibleToControllerLosesNoRecords() {
+        var controller = harness.controller();
+        apply(ChaosFault.of(Kind.PARTITION_LINK, next(controller), next(next(controller))), LONG);
+        harness.finish();
     }
 
     /// The cluster is healthy throughout, and the clients need some time to reconnect.
     @Test
-    void greenHealthIsAcceptedWhenOnlyTheClientsWereCutOff() {
-        apply(StormFault.of(Kind.CUT_CLIENTS, 1, 2, 3), LONG);
-        storm.finish();
+    void greenHealthIsAcceptedWhenOnlyClientsWerePartitioned() {
+        apply(ChaosFault.of(Kind.PARTITION_CLIENTS, 1, 2, 3), LONG);
+        harness.finish();
     }
 
-    private void apply(StormFault fault, Duration duration) {
-        storm.inject(fault);
-        storm.hold(duration);
-        storm.repair(fault);
+    private void apply(ChaosFault fault, Duration duration) {
+        harness.inject(fault);
+        harness.hold(duration);
+        harness.repair(fault);
     }
 
     private static int next(int node) {

@@ -28,16 +28,16 @@ import java.util.Map;
 class FieldCasesIT {
 
     /// Where `%d` writes other digits, if it is let.
-    private static final Map<String, String> EGYPT =
+    private static final Map<String, String> ARABIC_LOCALE =
             Map.of("WEIR_JVM_OPTS", "-XX:TieredStopAtLevel=1 -Duser.language=ar -Duser.country=EG");
 
     @TempDir static Path directory;
 
-    private static DevNode node;
+    private static DevNodeProcess node;
 
     @BeforeAll
     static void start() {
-        node = DevNode.start(directory.resolve("cluster"), EGYPT);
+        node = DevNodeProcess.start(directory.resolve("cluster"), ARABIC_LOCALE);
     }
 
     @AfterAll
@@ -47,7 +47,7 @@ class FieldCasesIT {
 
     /// Files that are named in other digits are not found when the node starts again.
     @Test
-    void aNodeOfAnotherLanguageWritesTheSameFiles() throws IOException {
+    void nodeWithArabicLocaleWritesAsciiFileNames() throws IOException {
         create("egypt");
         node.runWithInput(lines("a"), "produce", "egypt").assertSucceeded();
 
@@ -80,17 +80,17 @@ class FieldCasesIT {
 
     /// As `(echo a; sleep 30) | weir produce t` and `weir consume t | while read ..` do.
     @Test
-    void aLineIsSentAndArrivesWhilePipesStayOpen() throws Exception {
+    void linesAreDeliveredWhilePipesStayOpen() throws Exception {
         create("pipes");
-        var reader = Cli.start(node.withBootstrap("consume", "pipes", "--from-beginning"));
-        var writer = Cli.start(node.withBootstrap("produce", "pipes"));
-        try (var arriving = new BufferedReader(reader.inputReader(UTF_8));
-                var typed = writer.getOutputStream()) {
+        var reader = CliRunner.start(node.withBootstrap("consume", "pipes", "--from-beginning"));
+        var writer = CliRunner.start(node.withBootstrap("produce", "pipes"));
+        try (var consumerOutput = new BufferedReader(reader.inputReader(UTF_8));
+                var producerInput = writer.getOutputStream()) {
             for (var line : List.of("first", "second")) {
                 var bytes = lines(line);
-                Cli.write(typed, bytes, 0, bytes.length);
+                CliRunner.write(producerInput, bytes, 0, bytes.length);
 
-                assertThat(arriving.readLine()).isEqualTo(line);
+                assertThat(consumerOutput.readLine()).isEqualTo(line);
             }
             assertThat(writer.isAlive()).isTrue();
         } finally {
@@ -100,32 +100,32 @@ class FieldCasesIT {
     }
 
     @Test
-    void aGroupThatTakesOneRecordGoesOnByOne() {
+    void consumingOneRecordAdvancesGroupByOne() {
         create("one");
         node.runWithInput(lines("a", "b", "c"), "produce", "one").assertSucceeded();
 
         for (var expected : List.of("a\n", "b\n")) {
-            var taken = node.run("consume", "one", "--group", "one by one", "--max-records", "1");
-            assertThat(taken.assertSucceeded().outText()).isEqualTo(expected);
+            var result = node.run("consume", "one", "--group", "one by one", "--max-records", "1");
+            assertThat(result.assertSucceeded().outText()).isEqualTo(expected);
         }
     }
 
     @Test
-    void aTopicThatIsDeletedUnderAProducerDoesNotComeBack() throws Exception {
+    void producerDoesNotRecreateDeletedTopic() throws Exception {
         create("gone");
-        var writer = Cli.start(node.withBootstrap("produce", "gone", "--verbose"));
-        var err = Cli.read(writer.getErrorStream());
+        var writer = CliRunner.start(node.withBootstrap("produce", "gone", "--verbose"));
+        var err = CliRunner.read(writer.getErrorStream());
         try (var receipts = new BufferedReader(writer.inputReader(UTF_8));
-                var typed = writer.getOutputStream()) {
+                var producerInput = writer.getOutputStream()) {
             var line = lines("x");
-            Cli.write(typed, line, 0, line.length);
+            CliRunner.write(producerInput, line, 0, line.length);
             assertThat(receipts.readLine()).isEqualTo("0 0");
             node.run("topic", "delete", "gone").assertSucceeded();
 
-            Cli.write(typed, line, 0, line.length);
-            Cli.close(typed);
+            CliRunner.write(producerInput, line, 0, line.length);
+            CliRunner.close(producerInput);
 
-            assertThat(writer.waitFor(Cli.TIMEOUT)).isTrue();
+            assertThat(writer.waitFor(CliRunner.TIMEOUT)).isTrue();
         } finally {
             writer.destroyForcibly();
         }
@@ -135,19 +135,19 @@ class FieldCasesIT {
     }
 
     @Test
-    void standardInputIsAFileAmongOthers() throws IOException {
+    void producesFromStandardInputBetweenFiles() throws IOException {
         create("files");
         var before = Files.write(directory.resolve("before"), lines("1"));
         var after = Files.writeString(directory.resolve("after"), "no newline at the end");
         node.runWithInput(lines("2"), "produce", "files", before.toString(), "-", after.toString())
                 .assertSucceeded();
 
-        assertThat(all("files")).isEqualTo("1\n2\nno newline at the end\n");
+        assertThat(consumeAll("files")).isEqualTo("1\n2\nno newline at the end\n");
     }
 
     /// Escape codes in a record would run on the terminal of whoever looks.
     @Test
-    void jsonShowsEscapeCodesAsText() {
+    void jsonOutputEscapesTerminalControlCodes() {
         create("escapes");
         node.runWithInput(lines("\u001b[31mred"), "produce", "escapes").assertSucceeded();
 
@@ -160,7 +160,7 @@ class FieldCasesIT {
     }
 
     @Test
-    void aValueThatIsNoTextIsShownInBase64() {
+    void binaryValueIsPrintedAsBase64() {
         create("bytes");
         node.runWithInput(new byte[] {(byte) 0xFF, 0, 7}, "produce", "bytes").assertSucceeded();
 
@@ -174,17 +174,17 @@ class FieldCasesIT {
     }
 
     @Test
-    void anEmptyTopicIsReadToItsEndAtOnce() {
+    void consumingEmptyTopicUntilEndReturnsImmediately() {
         create("empty");
 
-        assertThat(all("empty")).isEmpty();
+        assertThat(consumeAll("empty")).isEmpty();
     }
 
     private static void create(String topic) {
         node.run("topic", "create", topic, "--partitions", "1").assertSucceeded();
     }
 
-    private static String all(String topic) {
+    private static String consumeAll(String topic) {
         return node.run("consume", topic, "--from-beginning", "--until-end")
                 .assertSucceeded()
                 .outText();

@@ -35,16 +35,16 @@ class GroupMemoryIT {
     private static final int CONNECTIONS = 32;
 
     @Test
-    void refusesNewGroupsAtTheLimitAndRestartsWithThoseItAccepted(@TempDir Path directory)
+    void rejectsNewGroupsAtLimitAndRestartsWithAcceptedOnes(@TempDir Path directory)
             throws Exception {
         var smallHeap =
-                new Cluster.Here() {
+                new ProcessCluster.LoopbackEnvironment() {
                     @Override
-                    public List<String> prefix(int node) {
+                    public List<String> commandPrefix(int node) {
                         return List.of("env", "WEIR_HEAP=256m");
                     }
                 };
-        try (var cluster = Cluster.start(directory, 1, smallHeap);
+        try (var cluster = ProcessCluster.start(directory, 1, smallHeap);
                 var admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var offsets = Map.of(new TopicPartition(TOPIC, 0), new OffsetAndMetadata(1));
@@ -52,7 +52,7 @@ class GroupMemoryIT {
             admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
             assertThat(admin.listGroups().all().get()).hasSize(1);
 
-            Callable<Integer> client = () -> createGroupsUntilRefused(cluster.node(1));
+            Callable<Integer> client = () -> createGroupsUntilRejected(cluster.node(1));
             int groups = 1;
             for (var created : threads.invokeAll(Collections.nCopies(CONNECTIONS, client))) {
                 groups += created.get();
@@ -64,16 +64,16 @@ class GroupMemoryIT {
 
             admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
             assertThat(admin.listGroups().all().get().size()).isEqualTo(groups);
-            assertThat(createGroupsUntilRefused(cluster.node(1))).isZero();
+            assertThat(createGroupsUntilRejected(cluster.node(1))).isZero();
         }
     }
 
-    private static int createGroupsUntilRefused(ClusterNode node) throws IOException {
+    private static int createGroupsUntilRejected(ClusterNodeProcess node) throws IOException {
         var topic =
                 new OffsetCommitRequestTopic()
                         .setName(TOPIC)
                         .setPartitions(List.of(new OffsetCommitRequestPartition()));
-        try (var socket = new KafkaSocket(node, ApiKeys.OFFSET_COMMIT, 8)) {
+        try (var socket = new RawKafkaConnection(node, ApiKeys.OFFSET_COMMIT, 8)) {
             for (int created = 0; ; created++) {
                 socket.send(
                         new OffsetCommitRequestData()

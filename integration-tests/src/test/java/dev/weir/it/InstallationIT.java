@@ -23,7 +23,7 @@ class InstallationIT {
     private static final Path PAGE = Path.of("../docs/operations.md");
     private static final Path DIST = Path.of("../packaging/target/dist").toAbsolutePath();
 
-    private static final String OWN_HOST =
+    private static final String ISOLATED_HOST_SETUP =
             """
             set -eu
             mount --make-rprivate /
@@ -62,26 +62,26 @@ class InstallationIT {
     @TempDir Path directory;
 
     @Test
-    void theCommandsOfThePageMakeANodeThatServesWithOneCopyOfTheProgram() throws IOException {
+    void documentedInstallationStartsNodeAndUnpacksOnce() throws IOException {
         var page = Files.readString(PAGE);
         var script =
-                OWN_HOST
+                ISOLATED_HOST_SETUP
                         + "cd "
                         + DIST
                         + "\n"
-                        + block(page, "**0. Install.**")
+                        + codeBlockAfter(page, "**0. Install.**")
                         + "cat >/etc/weir/weir.properties <<'END'\n"
-                        + block(page, "**1. Write a file on each**")
+                        + codeBlockAfter(page, "**1. Write a file on each**")
                         + "END\n"
                         + "{\n"
-                        + block(page, "**2. Format each node.**")
+                        + codeBlockAfter(page, "**2. Format each node.**")
                         + "} >\"$1/format\"\n"
                         + "sed -n 's/^voter /quorum.voters=/p' \"$1/format\""
                         + " >>/etc/weir/weir.properties\n"
                         + SERVICE;
 
-        var said =
-                Shell.run(
+        var output =
+                ShellCommand.run(
                         "unshare",
                         "--mount",
                         "--net",
@@ -91,17 +91,17 @@ class InstallationIT {
                         "sh",
                         directory.toString());
 
-        assertThat(said)
+        assertThat(output)
                 .contains("\"ready\":true", "unpacked: 1")
                 .doesNotContain(".cache", "warning");
     }
 
     /// The first block of code behind some words.
-    private static String block(String page, String words) {
-        var found =
-                Pattern.compile(Pattern.quote(words) + ".*?\n```\n(.*?\n)```\n", Pattern.DOTALL)
+    private static String codeBlockAfter(String page, String heading) {
+        var matcher =
+                Pattern.compile(Pattern.quote(heading) + ".*?\n```\n(.*?\n)```\n", Pattern.DOTALL)
                         .matcher(page);
-        assertThat(found.find()).as(words).isTrue();
-        return found.group(1);
+        assertThat(matcher.find()).as(heading).isTrue();
+        return matcher.group(1);
     }
 }

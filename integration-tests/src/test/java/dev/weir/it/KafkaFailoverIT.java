@@ -23,21 +23,21 @@ class KafkaFailoverIT {
     /// The timeouts that could end a pause are too long to do so, so failover must work without
     /// them. The result does not depend on the speed of the machine.
     @Test
-    void aKilledLeaderCostsKafkasClientsNoRecord() {
+    void kafkaClientsLoseNoRecordsWhenLeaderIsKilled() {
         var longLagTime =
-                new Cluster.Here() {
+                new ProcessCluster.LoopbackEnvironment() {
                     @Override
-                    public String lines(int node) {
+                    public String extraConfig(int node) {
                         return "replica.lag.time.max.ms=" + LONG_TIMEOUT_MS;
                     }
                 };
-        try (var cluster = Cluster.start(directory, 3, longLagTime)) {
+        try (var cluster = ProcessCluster.start(directory, 3, longLagTime)) {
             var kafka =
-                    KafkaLoadClient.of(cluster.bootstrap())
+                    KafkaWorkloadClient.of(cluster.bootstrap())
                             .with("request.timeout.ms", LONG_TIMEOUT_MS)
                             .with("socket.connection.setup.timeout.ms", LONG_TIMEOUT_MS)
                             .with("socket.connection.setup.timeout.max.ms", LONG_TIMEOUT_MS);
-            killAndStopLeader(cluster, kafka, Await.USUAL.toMillis());
+            killAndStopLeader(cluster, kafka, AwaitCondition.DEFAULT_TIMEOUT.toMillis());
         }
     }
 
@@ -45,18 +45,20 @@ class KafkaFailoverIT {
     @Test
     @Tag("faults")
     void failoverPausesDefaultClientsForLessThanTenSeconds() {
-        try (var cluster = Cluster.start(directory, 3)) {
-            killAndStopLeader(cluster, KafkaLoadClient.of(cluster.bootstrap()), PAUSE_LIMIT_MS);
+        try (var cluster = ProcessCluster.start(directory, 3)) {
+            killAndStopLeader(cluster, KafkaWorkloadClient.of(cluster.bootstrap()), PAUSE_LIMIT_MS);
         }
     }
 
     private static void killAndStopLeader(
-            Cluster cluster, KafkaLoadClient kafka, long pauseLimitMs) {
+            ProcessCluster cluster, KafkaWorkloadClient kafka, long pauseLimitMs) {
         try (var client = cluster.connect()) {
             var topic = "kafka-failover";
             cluster.createTopic(client, topic, 1);
-            var pace = new Load.Pace(1, Duration.ofMillis(1), Await.USUAL);
-            try (var load = new Load(topic, 1, cluster.connection(), pace)) {
+            var pace =
+                    new VerifiableWorkload.Pace(
+                            1, Duration.ofMillis(1), AwaitCondition.DEFAULT_TIMEOUT);
+            try (var load = new VerifiableWorkload(topic, 1, cluster.connection(), pace)) {
                 load.addProducer(kafka);
                 load.addReader(kafka);
                 load.awaitMore(500);
@@ -75,9 +77,9 @@ class KafkaFailoverIT {
                 long stoppedMs = load.takeLongestGapMs();
                 cluster.nodes().stream()
                         .filter(node -> !node.isAlive())
-                        .forEach(ClusterNode::start);
+                        .forEach(ClusterNodeProcess::start);
 
-                load.finish();
+                load.stopAndVerify();
                 assertThat(killedMs).isLessThan(pauseLimitMs);
                 assertThat(stoppedMs).isLessThan(pauseLimitMs);
             }

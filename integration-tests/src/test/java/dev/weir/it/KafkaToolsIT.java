@@ -29,7 +29,7 @@ class KafkaToolsIT {
 
     @TempDir private static Path directory;
 
-    private static DevNode node;
+    private static DevNodeProcess node;
 
     @BeforeAll
     static void start() throws IOException {
@@ -42,7 +42,7 @@ class KafkaToolsIT {
                   <root level="OFF"/>
                 </configuration>
                 """);
-        node = DevNode.start(directory.resolve("cluster"));
+        node = DevNodeProcess.start(directory.resolve("cluster"));
     }
 
     @AfterAll
@@ -50,7 +50,7 @@ class KafkaToolsIT {
         node.close();
     }
 
-    private static List<String> command(String program, String... arguments) {
+    private static List<String> command(String mainClass, String... arguments) {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -61,7 +61,7 @@ class KafkaToolsIT {
                                 "-Dlogback.configurationFile=" + directory.resolve("quiet.xml"),
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                program));
+                                mainClass));
         command.addAll(List.of(arguments));
         return command;
     }
@@ -69,11 +69,11 @@ class KafkaToolsIT {
     /// Runs a tool to its end, with exit code 0.
     ///
     /// @return its standard output
-    private static String run(String input, String program, String... arguments) {
+    private static String run(String input, String mainClass, String... arguments) {
         var err = directory.resolve("err");
         try {
             var process =
-                    new ProcessBuilder(command(program, arguments))
+                    new ProcessBuilder(command(mainClass, arguments))
                             .redirectError(err.toFile())
                             .start();
             try (var stdin = process.getOutputStream()) {
@@ -90,10 +90,10 @@ class KafkaToolsIT {
         }
     }
 
-    private static String tool(String program, String... arguments) {
+    private static String tool(String mainClass, String... arguments) {
         var all = new ArrayList<>(List.of("--bootstrap-server", node.bootstrap()));
         all.addAll(List.of(arguments));
-        return run("", program, all.toArray(String[]::new));
+        return run("", mainClass, all.toArray(String[]::new));
     }
 
     private static String lines(int count) {
@@ -103,7 +103,7 @@ class KafkaToolsIT {
     }
 
     @Test
-    void topicsRecordsGroupsAndSettingsAreHandledByKafkasCommands() {
+    void kafkaCliToolsManageTopicsRecordsGroupsAndConfigs() {
         tool(TOOLS + "TopicCommand", "--create", "--topic", "orders", "--partitions", "3");
         assertThat(tool(TOOLS + "TopicCommand", "--describe", "--topic", "orders"))
                 .contains("PartitionCount: 3")
@@ -144,14 +144,14 @@ class KafkaToolsIT {
         var settings = new String[] {"--entity-type", "topics", "--entity-name", "orders"};
         tool(
                 "kafka.admin.ConfigCommand",
-                with(settings, "--alter", "--add-config", "retention.ms=5000000"));
-        assertThat(tool("kafka.admin.ConfigCommand", with(settings, "--describe")))
+                concat(settings, "--alter", "--add-config", "retention.ms=5000000"));
+        assertThat(tool("kafka.admin.ConfigCommand", concat(settings, "--describe")))
                 .contains("retention.ms=5000000");
         assertThat(node.run("topic", "describe", "orders").assertSucceeded().outText())
                 .contains("5000000");
     }
 
-    private static String[] with(String[] some, String... more) {
+    private static String[] concat(String[] some, String... more) {
         var all = new ArrayList<>(List.of(some));
         all.addAll(List.of(more));
         return all.toArray(String[]::new);
@@ -166,7 +166,7 @@ class KafkaToolsIT {
     }
 
     @Test
-    void connectMovesAFileThroughATopic() throws Exception {
+    void kafkaConnectCopiesFileThroughTopic() throws Exception {
         var source = Files.writeString(directory.resolve("in"), lines(500));
         var sink = directory.resolve("out");
         var worker =
@@ -213,7 +213,7 @@ class KafkaToolsIT {
                         .redirectOutput(directory.resolve("connect.log").toFile())
                         .start();
         try {
-            Await.until(
+            AwaitCondition.until(
                     "all lines are moved",
                     () -> {
                         assertThat(connect.isAlive()).isTrue();

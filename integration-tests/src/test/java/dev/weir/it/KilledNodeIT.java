@@ -24,32 +24,32 @@ class KilledNodeIT {
     private static final int LINES = 60_000;
 
     /// Where a batch's length is, and where the bytes that it counts begin.
-    private static final int LENGTH_AT = 8;
+    private static final int LENGTH_OFFSET = 8;
 
     private static final int LENGTH_END = 12;
 
     @TempDir Path directory;
 
     @Test
-    void aTextSurvivesAKillInTheMiddleWithoutLossOrDuplicate() throws Exception {
+    void producedTextSurvivesKillWithoutLossOrDuplicates() throws Exception {
         var text = SampleText.ofLines(LINES);
-        try (var node = DevNode.start(directory)) {
+        try (var node = DevNodeProcess.start(directory)) {
             node.run("topic", "create", "text", "--partitions", "1").assertSucceeded();
 
             // Given a producer that has half of the text, of which the node has acknowledged some
-            var producer = Cli.start(node.withBootstrap("produce", "text"));
-            var out = Cli.read(producer.getInputStream());
-            var err = Cli.read(producer.getErrorStream());
+            var producer = CliRunner.start(node.withBootstrap("produce", "text"));
+            var out = CliRunner.read(producer.getInputStream());
+            var err = CliRunner.read(producer.getErrorStream());
             var half = text.length / 2;
-            Cli.write(producer.getOutputStream(), text, 0, half);
+            CliRunner.write(producer.getOutputStream(), text, 0, half);
             awaitRecords(node, LINES / 10);
 
             // When the node dies and comes back while the producer goes on
             node.killNode();
             node.restartNode();
-            Cli.write(producer.getOutputStream(), text, half, text.length);
+            CliRunner.write(producer.getOutputStream(), text, half, text.length);
             producer.getOutputStream().close();
-            Cli.await(producer, out, err).assertSucceeded();
+            CliRunner.await(producer, out, err).assertSucceeded();
 
             // Then every line is there once, in its place
             var consumed =
@@ -61,14 +61,14 @@ class KilledNodeIT {
         assertThat(valuesDecodedByKafka()).isEqualTo(text);
     }
 
-    private static void awaitRecords(DevNode node, long wanted) {
-        var deadline = System.nanoTime() + Cli.TIMEOUT.toNanos();
-        while (highWatermark(node) < wanted) {
-            assertThat(System.nanoTime()).as("time to produce " + wanted).isLessThan(deadline);
+    private static void awaitRecords(DevNodeProcess node, long minRecords) {
+        var deadline = System.nanoTime() + CliRunner.TIMEOUT.toNanos();
+        while (highWatermark(node) < minRecords) {
+            assertThat(System.nanoTime()).as("time to produce " + minRecords).isLessThan(deadline);
         }
     }
 
-    private static long highWatermark(DevNode node) {
+    private static long highWatermark(DevNodeProcess node) {
         JsonObject topic =
                 node.run("topic", "describe", "text", "--output", "json")
                         .assertSucceeded()
@@ -123,8 +123,8 @@ class KilledNodeIT {
     private static Iterable<? extends RecordBatch> batches(Path segment) throws IOException {
         var bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
         var end = 0;
-        while (end + LENGTH_END <= bytes.limit() && bytes.getInt(end + LENGTH_AT) > 0) {
-            end += LENGTH_END + bytes.getInt(end + LENGTH_AT);
+        while (end + LENGTH_END <= bytes.limit() && bytes.getInt(end + LENGTH_OFFSET) > 0) {
+            end += LENGTH_END + bytes.getInt(end + LENGTH_OFFSET);
         }
         return MemoryRecords.readableRecords(bytes.limit(Math.min(end, bytes.limit()))).batches();
     }

@@ -95,24 +95,24 @@ class MemoryLimitsIT {
     private static final int CONSUMERS = 50;
 
     private final List<AutoCloseable> connections = Collections.synchronizedList(new ArrayList<>());
-    private Cluster cluster;
+    private ProcessCluster cluster;
     private WeirClient client;
     private int backlogPartition;
 
     @BeforeAll
     void startCluster(@TempDir Path directory) throws IOException {
         cluster =
-                Cluster.start(
+                ProcessCluster.start(
                         directory,
                         3,
-                        new Cluster.Here() {
+                        new ProcessCluster.LoopbackEnvironment() {
                             @Override
-                            public List<String> prefix(int node) {
+                            public List<String> commandPrefix(int node) {
                                 return List.of("env", "WEIR_HEAP=256m");
                             }
 
                             @Override
-                            public String lines(int node) {
+                            public String extraConfig(int node) {
                                 // The paused follower and a busy machine must not move leaders.
                                 return "broker.session.timeout.ms=30000\n"
                                         + (node == FORWARDER
@@ -126,7 +126,7 @@ class MemoryLimitsIT {
                         BACKLOG,
                         1,
                         Map.of("segment.bytes", "1048576", "max.message.bytes", "8000000"));
-        try (var producer = new KafkaSocket(cluster.node(LEADER), ApiKeys.PRODUCE, 9)) {
+        try (var producer = new RawKafkaConnection(cluster.node(LEADER), ApiKeys.PRODUCE, 9)) {
             for (int i = 0; i < BACKLOG_RECORDS; i++) {
                 producer.send(produce(BACKLOG, backlogPartition, BACKLOG_RECORD_BYTES));
                 assertThat(offsetOf(producer.receive(ProduceResponseData.class))).isEqualTo(i);
@@ -142,7 +142,7 @@ class MemoryLimitsIT {
     }
 
     @AfterEach
-    void noNodeRanOutOfMemory() throws Exception {
+    void assertNoNodeRanOutOfMemory() throws Exception {
         for (var connection : connections) {
             connection.close();
         }
@@ -165,7 +165,7 @@ class MemoryLimitsIT {
         int requestsPerProducer = 15;
         int partition = createTopic("pipelined", 3, Map.of());
         var request = produce("pipelined", partition, 500_000);
-        var producers = new ArrayList<KafkaSocket>();
+        var producers = new ArrayList<RawKafkaConnection>();
 
         cluster.node(FOLLOWER).pause();
         try {
@@ -258,7 +258,7 @@ class MemoryLimitsIT {
             open(node, ApiKeys.FETCH, 12).send(fetch(0));
         }
 
-        Await.until(
+        AwaitCondition.until(
                 "a consumer is disconnected",
                 () -> countLogLines(node, "Closing the connection of a consumer") > before);
         readBacklogOverKafka(node);
@@ -270,12 +270,13 @@ class MemoryLimitsIT {
             var _ = subscribe(LEADER);
         }
 
-        Await.until("a stream is reset", () -> countLogLines(LEADER, "Resetting the fetch") > 0);
+        AwaitCondition.until(
+                "a stream is reset", () -> countLogLines(LEADER, "Resetting the fetch") > 0);
         readBacklogOverGrpc(LEADER);
     }
 
     @Test
-    void refusesARecordAboveTheFrameLimitWithRecordTooLarge() throws Exception {
+    void rejectsRecordAboveFrameLimitWithRecordTooLarge() throws Exception {
         int partition = createTopic("oversized", 3, Map.of());
         Map<String, Object> config =
                 Map.of(
@@ -297,7 +298,7 @@ class MemoryLimitsIT {
     }
 
     @Test
-    void refusesGrpcRequestsOfMillionsOfEmptyRecords() throws Exception {
+    void rejectsGrpcRequestsWithMillionsOfEmptyRecords() throws Exception {
         var records = Collections.nCopies(2_000_000, NewRecord.getDefaultInstance());
         var request =
                 AppendRequest.newBuilder()
@@ -316,7 +317,7 @@ class MemoryLimitsIT {
     }
 
     @Test
-    void answersEachOfHundredsOfConcurrentLargeAppends() throws Exception {
+    void respondsToHundredsOfConcurrentLargeAppends() throws Exception {
         int partition = createTopic("appends", 1, Map.of());
         var record = NewRecord.newBuilder().setValue(ByteString.copyFrom(new byte[1_000_000]));
         var request =
@@ -356,7 +357,7 @@ class MemoryLimitsIT {
     }
 
     @Test
-    void closesTheConnectionThatAsksForAResponseLargerThanTheHeap() throws IOException {
+    void closesConnectionThatRequestsResponseLargerThanHeap() throws IOException {
         var admin = open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4);
 
         admin.send(describeConfigs(45_000));
@@ -372,11 +373,12 @@ class MemoryLimitsIT {
             open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4).send(request);
         }
 
-        Await.until(
+        AwaitCondition.until(
                 "a client that reads is served",
                 () -> {
                     try (var admin =
-                            new KafkaSocket(cluster.node(LEADER), ApiKeys.DESCRIBE_CONFIGS, 4)) {
+                            new RawKafkaConnection(
+                                    cluster.node(LEADER), ApiKeys.DESCRIBE_CONFIGS, 4)) {
                         admin.send(request);
                         return admin.receive(DescribeConfigsResponseData.class).results().size()
                                 == 1_000;
@@ -402,8 +404,9 @@ class MemoryLimitsIT {
         client.admin().createTopic(new NewTopic(name, 3, replicas, configs), false);
         cluster.awaitInSync(client, name);
         try (var leader = WeirClient.connect(cluster.node(LEADER).address())) {
-            Await.until(
-                    "the leader knows " + name, () -> !Cluster.partitions(leader, name).isEmpty());
+            AwaitCondition.until(
+                    "the leader knows " + name,
+                    () -> !ProcessCluster.partitions(leader, name).isEmpty());
         }
         return IntStream.range(0, 3)
                 .filter(partition -> cluster.leader(client, name, partition) == LEADER)
@@ -507,8 +510,8 @@ class MemoryLimitsIT {
                                         .setPartitions(List.of(partition))));
     }
 
-    private KafkaSocket open(int node, ApiKeys api, int version) throws IOException {
-        var socket = new KafkaSocket(cluster.node(node), api, version);
+    private RawKafkaConnection open(int node, ApiKeys api, int version) throws IOException {
+        var socket = new RawKafkaConnection(cluster.node(node), api, version);
         connections.add(socket);
         return socket;
     }

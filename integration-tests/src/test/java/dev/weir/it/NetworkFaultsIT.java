@@ -32,71 +32,76 @@ import java.util.concurrent.atomic.AtomicLong;
 class NetworkFaultsIT {
 
     /// Where the issue wants an unreachable leader to be given up.
-    private static final long GIVEN_UP_MS = 1_000;
+    private static final long MAX_DETECTION_MS = 1_000;
 
-    private Network network;
-    private Cluster cluster;
+    private NamespaceNetwork network;
+    private ProcessCluster cluster;
     private WeirClient client;
 
     @BeforeAll
-    void startACluster(@TempDir Path directory) {
-        network = Network.create(3);
-        cluster = Cluster.start(directory, 3, network);
+    void startCluster(@TempDir Path directory) {
+        network = NamespaceNetwork.create(3);
+        cluster = ProcessCluster.start(directory, 3, network);
         client = cluster.connect();
     }
 
     @AfterEach
-    void allIsWell() {
+    void healCluster() {
         network.heal();
-        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNode::start);
+        cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNodeProcess::start);
         cluster.awaitServing(client);
     }
 
     @AfterAll
-    void endIt() {
+    void stopCluster() {
         client.close();
         cluster.close();
         network.close();
     }
 
     @Test
-    void aClientThatReachesOneNodeOnlyUsesAllPartitionsThroughALeadersDeath() {
+    void clientReachingOneNodeUsesAllPartitionsAcrossLeaderFailure() {
         // Given a topic with a leader on each node, and a client that reaches node 1 only
         var topic = "one-node";
         createTopicLedByAll(topic);
-        network.drop(Network.CLIENT, 2);
-        network.drop(Network.CLIENT, 3);
-        var one = ConnectionConfig.of(cluster.node(1).address());
+        network.drop(NamespaceNetwork.CLIENT, 2);
+        network.drop(NamespaceNetwork.CLIENT, 3);
+        var singleNode = ConnectionConfig.of(cluster.node(1).address());
 
-        try (var load = Load.start(topic, 3, one, one.withRouting(LeaderRouting.VIA_BOOTSTRAP))) {
+        try (var load =
+                VerifiableWorkload.start(
+                        topic,
+                        3,
+                        singleNode,
+                        singleNode.withRouting(LeaderRouting.VIA_BOOTSTRAP))) {
             load.awaitMore(300);
 
             // When a leader dies that it does not reach
             cluster.node(2).kill();
             load.awaitMore(300);
             cluster.restart(2);
-            try (var near = WeirClient.connect(one)) {
-                cluster.awaitInSync(near, topic);
+            try (var nodeClient = WeirClient.connect(singleNode)) {
+                cluster.awaitInSync(nodeClient, topic);
             }
             load.awaitMore(100);
 
             // Then nothing is lost, nothing is there twice
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aLeaderThatOnlyTheClientDoesNotReachIsGivenUpWithinASecond() {
+    void producerAbandonsUnreachableLeaderWithinOneSecond() {
         var topic = cluster.createTopicLedBy(client, "unreached", false);
         var leader = cluster.leader(client, topic, 0);
-        try (var load = Load.start(topic, 1, cluster.connection())) {
+        try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
             load.awaitMore(300);
             var gapsMs = new ArrayList<Long>();
             for (var i = 0; i < 3; i++) {
                 load.takeLongestGapMs();
 
                 // When an established connection goes silent
-                network.drop(Network.CLIENT, leader);
+                network.drop(NamespaceNetwork.CLIENT, leader);
                 load.awaitMore(300);
 
                 // Then the client goes on through another node, and the leader stays
@@ -106,29 +111,29 @@ class NetworkFaultsIT {
                 load.awaitMore(1_000);
             }
             System.out.println("a client that produces: gaps, ms: " + gapsMs);
-            assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(GIVEN_UP_MS));
-            load.finish();
+            assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(MAX_DETECTION_MS));
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aReaderAloneGivesUpALeaderThatItDoesNotReachWithinASecond() {
+    void readerAbandonsUnreachableLeaderWithinOneSecond() {
         // Given records that come, whatever becomes of the way to the leader
         var topic = cluster.createTopicLedBy(client, "unread", false);
         var leader = cluster.leader(client, topic, 0);
-        var through =
+        var viaOtherNode =
                 ConnectionConfig.of(cluster.node(leader == 1 ? 2 : 1).address())
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
-        try (var load = Load.start(topic, 1, through);
-                var near = WeirClient.connect(cluster.connection());
-                var reader = near.reader(ReaderConfig.DEFAULT)) {
+        try (var load = VerifiableWorkload.start(topic, 1, viaOtherNode);
+                var nodeClient = WeirClient.connect(cluster.connection());
+                var reader = nodeClient.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition(topic, 0), StartPosition.LATEST);
             longestPauseMs(reader, 300);
             var gapsMs = new ArrayList<Long>();
             for (var i = 0; i < 3; i++) {
 
                 // When an established connection goes silent
-                network.drop(Network.CLIENT, leader);
+                network.drop(NamespaceNetwork.CLIENT, leader);
                 gapsMs.add(longestPauseMs(reader, 300));
                 network.heal();
                 longestPauseMs(reader, 1_000);
@@ -136,8 +141,8 @@ class NetworkFaultsIT {
 
             // Then the reader goes on through another node
             System.out.println("a reader alone: gaps, ms: " + gapsMs);
-            assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(GIVEN_UP_MS));
-            load.finish();
+            assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(MAX_DETECTION_MS));
+            load.stopAndVerify();
         }
     }
 
@@ -145,8 +150,8 @@ class NetworkFaultsIT {
     private static long longestPauseMs(Reader reader, int records) {
         var lastNs = System.nanoTime();
         var longestNs = 0L;
-        for (var left = records; left > 0; ) {
-            left -= reader.poll(Duration.ofSeconds(20)).size();
+        for (var remaining = records; remaining > 0; ) {
+            remaining -= reader.poll(Duration.ofSeconds(20)).size();
             var nowNs = System.nanoTime();
             longestNs = Math.max(longestNs, nowNs - lastNs);
             lastNs = nowNs;
@@ -155,7 +160,7 @@ class NetworkFaultsIT {
     }
 
     @Test
-    void aLeaderThatIsCutOffFromTheOthersAcknowledgesNothing() {
+    void isolatedLeaderAcknowledgesNothing() {
         var topic = cluster.createTopicLedBy(client, "cut-off", false);
         var leader = cluster.leader(client, topic, 0);
         // The clients also look up leaders at that node, which still takes itself for the leader.
@@ -164,7 +169,7 @@ class NetworkFaultsIT {
                         cluster.node(leader).address()
                                 + ","
                                 + cluster.node(leader % 3 + 1).address());
-        try (var load = Load.start(topic, 1, leaderFirst)) {
+        try (var load = VerifiableWorkload.start(topic, 1, leaderFirst)) {
             load.awaitMore(100);
             load.takeLongestGapMs();
             for (var node : cluster.nodes()) {
@@ -172,38 +177,40 @@ class NetworkFaultsIT {
                     network.dropBoth(leader, node.id());
                 }
             }
-            Await.until(
+            AwaitCondition.until(
                     "another leader", () -> leaderSeenFrom(leader == 1 ? 2 : 1, topic) != leader);
             load.awaitMore(300);
             assertThat(load.takeLongestGapMs())
                     .isLessThan(leaderFirst.requestTimeout().toMillis() * 2 / 3);
-            try (var near = WeirClient.connect(leaderFirst);
-                    var reader = near.reader(ReaderConfig.DEFAULT)) {
+            try (var nodeClient = WeirClient.connect(leaderFirst);
+                    var reader = nodeClient.reader(ReaderConfig.DEFAULT)) {
                 reader.assign(topic, StartPosition.EARLIEST);
-                long wanted = load.acknowledged();
+                long expected = load.acknowledged();
                 var read = new AtomicLong();
-                Await.until(
+                AwaitCondition.until(
                         "a reader finds the new leader",
-                        () -> read.addAndGet(reader.poll(Duration.ofMillis(100)).size()) >= wanted);
+                        () ->
+                                read.addAndGet(reader.poll(Duration.ofMillis(100)).size())
+                                        >= expected);
             }
             network.heal();
             // Until then the old leader reports its old ISR and its old end offset.
-            Await.until(
+            AwaitCondition.until(
                     "the old leader knows of the new one",
                     () -> leaderSeenFrom(leader, topic) != leader);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
             // What the old leader had acknowledged meanwhile would be lost now.
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aFollowerWhoseAnswersAreLostLeavesTheInSyncSetAndComesBack() {
+    void followerThatCannotSendLeavesIsrAndRejoins() {
         var topic = cluster.createTopicLedBy(client, "one-way", false);
         var leader = cluster.leader(client, topic, 0);
         var follower = 6 - leader - cluster.controller(client);
-        try (var load = Load.start(topic, 1, cluster.connection())) {
+        try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
             network.drop(follower, leader);
             load.awaitMore(300);
             assertThat(partition(topic).isr()).doesNotContain(follower);
@@ -211,16 +218,16 @@ class NetworkFaultsIT {
             network.heal();
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aFollowerThatHearsNothingLeavesTheInSyncSetAndComesBack() {
+    void followerThatCannotReceiveLeavesIsrAndRejoins() {
         var topic = cluster.createTopicLedBy(client, "deaf", false);
         var leader = cluster.leader(client, topic, 0);
         var follower = 6 - leader - cluster.controller(client);
-        try (var load = Load.start(topic, 1, cluster.connection())) {
+        try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
             network.drop(leader, follower);
             load.awaitMore(300);
             assertThat(partition(topic).isr()).doesNotContain(follower);
@@ -228,28 +235,28 @@ class NetworkFaultsIT {
             network.heal();
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     private void createTopicLedByAll(String topic) {
         cluster.createTopic(client, topic, 3);
         assertThat(
-                        Cluster.partitions(client, topic).stream()
+                        ProcessCluster.partitions(client, topic).stream()
                                 .map(TopicDescription.Partition::leader))
                 .doesNotHaveDuplicates();
     }
 
     private TopicDescription.Partition partition(String topic) {
-        return Cluster.partitions(client, topic).getFirst();
+        return ProcessCluster.partitions(client, topic).getFirst();
     }
 
     private int leaderSeenFrom(int node, String topic) {
         var config =
                 ConnectionConfig.of(cluster.node(node).address())
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
-        try (var near = WeirClient.connect(config)) {
-            return Cluster.partitions(near, topic).getFirst().leader().orElse(0);
+        try (var nodeClient = WeirClient.connect(config)) {
+            return ProcessCluster.partitions(nodeClient, topic).getFirst().leader().orElse(0);
         }
     }
 }

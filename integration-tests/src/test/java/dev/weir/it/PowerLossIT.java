@@ -33,17 +33,17 @@ import java.util.concurrent.locks.LockSupport;
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PowerLossIT {
 
-    private static final int CUTS = Integer.getInteger("weir.it.cuts", 20);
+    private static final int POWER_LOSSES = Integer.getInteger("weir.it.cuts", 20);
 
     /// After so many all is read back, and a new topic begins.
-    private static final int CUTS_A_TOPIC = 10;
+    private static final int POWER_LOSSES_PER_TOPIC = 10;
 
     private static final int PARTITIONS = 3;
     private static final int RECORDS_BEFORE = 100;
-    private static final long LATEST_NS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long MAX_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
     /// Where a batch's length is, and where the bytes that it counts begin.
-    private static final int LENGTH_AT = 8;
+    private static final int LENGTH_OFFSET = 8;
 
     private static final int LENGTH_END = 12;
     private static final ValueLayout.OfInt LENGTH =
@@ -52,74 +52,82 @@ class PowerLossIT {
     private final Random random = new Random(11);
 
     /// Cuts after which a disk had less than had been written.
-    private int hits;
+    private int lossesOfUnflushedData;
 
-    private int cutsOfAll;
+    private int fullClusterLosses;
 
     @Test
-    void whatWasAcknowledgedSurvivesEveryLossOfPowerAndNodesStartByThemselves(
-            @TempDir Path directory) {
+    void acknowledgedRecordsSurvivePowerLossAndNodesRestartUnaided(@TempDir Path directory) {
         var acknowledged = 0L;
-        try (var machines = Machines.create(directory, 3);
-                var cluster = Cluster.start(directory, 3, machines);
+        try (var machines = PowerLossEnvironment.create(directory, 3);
+                var cluster = ProcessCluster.start(directory, 3, machines);
                 var client = cluster.connect()) {
-            for (var cut = 0; cut < CUTS; cut += CUTS_A_TOPIC) {
-                var topic = "cut-" + cut;
+            for (var round = 0; round < POWER_LOSSES; round += POWER_LOSSES_PER_TOPIC) {
+                var topic = "cut-" + round;
                 cluster.createTopic(client, topic, PARTITIONS);
-                try (var load = Load.start(topic, PARTITIONS, cluster.connection())) {
-                    for (var i = cut; i < Math.min(CUTS, cut + CUTS_A_TOPIC); i++) {
-                        cutOnce(machines, cluster, load);
+                try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+                    for (var i = round;
+                            i < Math.min(POWER_LOSSES, round + POWER_LOSSES_PER_TOPIC);
+                            i++) {
+                        cutPowerOnce(machines, cluster, load);
                         cluster.awaitInSync(client, topic);
                     }
                     load.awaitMore(RECORDS_BEFORE);
-                    load.finish();
+                    load.stopAndVerify();
                     acknowledged += load.acknowledged();
                 }
                 System.out.printf(
                         "%d cuts, %d of all nodes at once, %d took written bytes away; all %d"
                                 + " acknowledged records are there%n",
-                        Math.min(CUTS, cut + CUTS_A_TOPIC), cutsOfAll, hits, acknowledged);
+                        Math.min(POWER_LOSSES, round + POWER_LOSSES_PER_TOPIC),
+                        fullClusterLosses,
+                        lossesOfUnflushedData,
+                        acknowledged);
             }
         }
-        assertThat(hits).as("cuts in the midst of writes").isGreaterThan(CUTS / 4);
-        assertThat(cutsOfAll).isPositive();
+        assertThat(lossesOfUnflushedData)
+                .as("cuts in the midst of writes")
+                .isGreaterThan(POWER_LOSSES / 4);
+        assertThat(fullClusterLosses).isPositive();
     }
 
-    private void cutOnce(Machines machines, Cluster cluster, Load load) {
+    private void cutPowerOnce(
+            PowerLossEnvironment machines, ProcessCluster cluster, VerifiableWorkload load) {
         load.awaitMore(RECORDS_BEFORE);
-        LockSupport.parkNanos(random.nextLong(LATEST_NS));
-        var nodes = some(cluster);
+        LockSupport.parkNanos(random.nextLong(MAX_DELAY_NS));
+        var nodes = chooseNodes(cluster);
         Map<Path, Long> written;
         try (var arena = Arena.ofShared()) {
             // The page cache has what was written, and can be read after the cut by a mapping only.
             var segments = segments(nodes, arena);
-            machines.cut(nodes, random.nextBoolean());
+            machines.cutPower(nodes, random.nextBoolean());
             written = ends(segments);
         }
-        machines.comeBack(nodes);
+        machines.restorePower(nodes);
         try (var arena = Arena.ofShared()) {
-            var kept = ends(segments(nodes, arena));
+            var survived = ends(segments(nodes, arena));
             if (written.entrySet().stream()
-                    .anyMatch(end -> kept.getOrDefault(end.getKey(), 0L) < end.getValue())) {
-                hits++;
+                    .anyMatch(end -> survived.getOrDefault(end.getKey(), 0L) < end.getValue())) {
+                lossesOfUnflushedData++;
             }
         }
-        nodes.forEach(ClusterNode::start);
-        nodes.forEach(ClusterNode::awaitReady);
+        nodes.forEach(ClusterNodeProcess::start);
+        nodes.forEach(ClusterNodeProcess::awaitReady);
     }
 
     /// Every second time all, else one or two.
-    private List<ClusterNode> some(Cluster cluster) {
+    private List<ClusterNodeProcess> chooseNodes(ProcessCluster cluster) {
         var nodes = new ArrayList<>(cluster.nodes());
         if (random.nextBoolean()) {
-            cutsOfAll++;
+            fullClusterLosses++;
             return nodes;
         }
         Collections.shuffle(nodes, random);
         return nodes.subList(0, 1 + random.nextInt(2));
     }
 
-    private static Map<Path, MemorySegment> segments(Collection<ClusterNode> nodes, Arena arena) {
+    private static Map<Path, MemorySegment> segments(
+            Collection<ClusterNodeProcess> nodes, Arena arena) {
         var segments = new HashMap<Path, MemorySegment>();
         for (var node : nodes) {
             // Not Files.walk, for which it is an error that a file goes meanwhile.
@@ -157,7 +165,7 @@ class PowerLossIT {
     private static long end(MemorySegment segment) {
         var end = 0L;
         while (end + LENGTH_END <= segment.byteSize()) {
-            var length = segment.get(LENGTH, end + LENGTH_AT);
+            var length = segment.get(LENGTH, end + LENGTH_OFFSET);
             if (length <= 0) {
                 return end;
             }

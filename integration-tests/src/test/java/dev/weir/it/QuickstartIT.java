@@ -13,12 +13,11 @@ import java.nio.file.Path;
 class QuickstartIT {
 
     @Test
-    void killsALeaderAndStillGetsEveryLineOfTheFileBack(@TempDir Path directory)
-            throws IOException {
+    void verifiesEveryLineAfterKillingLeader(@TempDir Path directory) throws IOException {
         var file = directory.resolve("text");
         Files.write(file, SampleText.ofLines(12_345));
 
-        var result = Cli.run("quickstart", file.toString()).assertSucceeded();
+        var result = CliRunner.run("quickstart", file.toString()).assertSucceeded();
 
         assertThat(result.outText().lines())
                 .satisfiesExactly(
@@ -30,7 +29,7 @@ class QuickstartIT {
     }
 
     @Test
-    void hasATextOfItsOwn() {
-        Cli.run("quickstart").assertSucceeded();
+    void runsWithBuiltInText() {
+        CliRunner.run("quickstart").assertSucceeded();
     }
 }

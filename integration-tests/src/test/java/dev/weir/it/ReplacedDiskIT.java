@@ -38,34 +38,33 @@ class ReplacedDiskIT {
     private static final int BROKER = 4;
     private static final int VOTER = 3;
 
-    private Cluster cluster;
+    private ProcessCluster cluster;
     private WeirClient client;
 
     @BeforeAll
-    void startACluster(@TempDir Path directory) {
-        cluster = Cluster.start(directory, 3);
+    void startCluster(@TempDir Path directory) {
+        cluster = ProcessCluster.start(directory, 3);
         cluster.addBroker(BROKER);
         client = cluster.connect();
         cluster.awaitServing(client);
     }
 
     @AfterAll
-    void endIt() {
+    void stopCluster() {
         client.close();
         cluster.close();
     }
 
     @Test
-    void aBrokerOutsideTheQuorumThatLostItsDiskIsRefusedAndComesBackWithAnEmptyOne()
-            throws IOException {
+    void wipedBrokerFailsToStartAndRejoinsAfterFormat() throws IOException {
         cluster.createTopic(client, "broker", 4);
-        assertThat(Cluster.partitions(client, "broker"))
+        assertThat(ProcessCluster.partitions(client, "broker"))
                 .anyMatch(partition -> partition.replicas().contains(BROKER));
         var node = cluster.node(BROKER);
-        try (var load = Load.start("broker", 4, cluster.connection())) {
+        try (var load = VerifiableWorkload.start("broker", 4, cluster.connection())) {
             node.kill();
             node.wipe();
-            assertRefused(node);
+            assertStartFails(node);
             load.awaitMore(100);
 
             node.format("--cluster-id", cluster.clusterId());
@@ -74,21 +73,21 @@ class ReplacedDiskIT {
             cluster.awaitServing(client);
             cluster.awaitInSync(client, "broker");
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aVoterThatLostItsDiskIsRefusedAndReplacedByOneWithAnEmptyDisk() throws IOException {
+    void wipedVoterFailsToStartAndIsReplacedAfterFormat() throws IOException {
         cluster.createTopic(client, "voter", 4);
         var node = cluster.node(VOTER);
-        try (var load = Load.start("voter", 4, cluster.connection())) {
+        try (var load = VerifiableWorkload.start("voter", 4, cluster.connection())) {
             // Given a node without what it had promised to remember
             node.kill();
             node.wipe();
 
             // Then it is refused
-            assertRefused(node);
+            assertStartFails(node);
             load.awaitMore(100);
 
             // And when it has an identity of its own again
@@ -96,7 +95,7 @@ class ReplacedDiskIT {
             node.start();
 
             // Then it waits, and says for what
-            Await.until(
+            AwaitCondition.until(
                     "the line that adds it",
                     () -> node.logText().contains("weir cluster add-voter " + voter));
             assertThat(voters()).hasSize(3).doesNotContain(voter);
@@ -109,19 +108,18 @@ class ReplacedDiskIT {
             cluster.awaitInSync(client, "voter");
             assertThat(voters()).hasSize(3).contains(voter);
             load.awaitMore(100);
-            load.finish();
+            load.stopAndVerify();
         }
     }
 
     @Test
-    void aNodeWithAnOlderCopyOfItsDiskTakesNothingAwayFromTheOneThatHasEverything()
-            throws IOException {
+    void nodeRestoredFromOldBackupCausesNoDataLoss() throws IOException {
         // Given a partition on two nodes, of which one is no voter
         var settings = Map.of("min.insync.replicas", "2");
         client.admin().createTopic(new NewTopic("copied", 4, 2, settings), false);
         cluster.awaitInSync(client, "copied");
         var partition =
-                Cluster.partitions(client, "copied").stream()
+                ProcessCluster.partitions(client, "copied").stream()
                         .filter(p -> p.replicas().contains(BROKER))
                         .findFirst()
                         .orElseThrow();
@@ -143,8 +141,8 @@ class ReplacedDiskIT {
         node.wipe();
         copy(copy, node.dataDir());
         var first = cluster.nodes().stream().filter(n -> n.id() != other).toList();
-        first.forEach(ClusterNode::start);
-        first.forEach(ClusterNode::awaitReady);
+        first.forEach(ClusterNodeProcess::start);
+        first.forEach(ClusterNodeProcess::awaitReady);
         cluster.restart(other);
         cluster.awaitInSync(client, "copied");
 
@@ -160,7 +158,7 @@ class ReplacedDiskIT {
                     IntStream.range(from, to)
                             .mapToObj(i -> ("record " + i).getBytes(UTF_8))
                             .map(value -> ProducerRecord.of("copied", null, value))
-                            .map(record -> producer.send(record.toPartition(partition)))
+                            .map(record -> producer.send(record.withPartition(partition)))
                             .toList();
             receipts.forEach(CompletableFuture::join);
         }
@@ -170,7 +168,7 @@ class ReplacedDiskIT {
         var values = new ArrayList<String>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition("copied", partition), StartPosition.EARLIEST);
-            Await.until(
+            AwaitCondition.until(
                     count + " records",
                     () -> {
                         for (var fetched : reader.poll(Duration.ofMillis(200))) {
@@ -199,9 +197,9 @@ class ReplacedDiskIT {
                 .toList();
     }
 
-    private static void assertRefused(ClusterNode node) {
+    private static void assertStartFails(ClusterNodeProcess node) {
         node.start();
-        assertThat(node.awaitEnd()).isNotZero();
+        assertThat(node.awaitExit()).isNotZero();
         assertThat(node.logTail()).contains("is not formatted", "weir format");
     }
 }

@@ -21,17 +21,17 @@ class ShutdownIT {
 
     @Test
     void sigtermToAllNodesUnderWritesLogsNoErrorAndNoStackTrace() {
-        try (var cluster = Cluster.start(directory, 3);
+        try (var cluster = ProcessCluster.start(directory, 3);
                 var client = cluster.connect()) {
             cluster.createTopic(client, "t", 6);
-            try (var load = Load.start("t", 6, cluster.connection())) {
+            try (var load = VerifiableWorkload.start("t", 6, cluster.connection())) {
                 load.awaitMore(200);
                 var lengths = cluster.nodes().stream().map(n -> n.logText().length()).toList();
 
                 cluster.terminateAll();
 
                 for (var node : cluster.nodes()) {
-                    assertThat(node.awaitEnd()).isZero();
+                    assertThat(node.awaitExit()).isZero();
                     assertThat(node.logText().substring(lengths.get(node.id() - 1)))
                             .contains("- stopped")
                             .doesNotContain(" ERROR ", "\n\t");
@@ -42,26 +42,27 @@ class ShutdownIT {
 
     @Test
     void nodeWithAStalledLogReaderServesStopsAndReportsAFailedStart() throws Exception {
-        try (var cluster = Cluster.start(directory, 1, new WithJvmLog())) {
+        try (var cluster = ProcessCluster.start(directory, 1, new JvmLogEnvironment())) {
             var node = cluster.node(1);
             node.terminate();
             Files.writeString(node.config(), "logging.level=debug\n", StandardOpenOption.APPEND);
             Files.delete(node.log());
-            Shell.run("mkfifo", node.log().toString());
+            ShellCommand.run("mkfifo", node.log().toString());
             // Holds the pipe open without reading it.
             try (var _ = new RandomAccessFile(node.log().toFile(), "rw")) {
                 var fill = "dd if=/dev/zero of=\"$0\" bs=1 oflag=nonblock 2>/dev/null || :";
-                Shell.run("sh", "-c", fill, node.log().toString());
+                ShellCommand.run("sh", "-c", fill, node.log().toString());
 
                 cluster.restart(1);
                 cluster.run("topic", "create", "t", "--partitions", "1").assertSucceeded();
-                var second = Cli.builder("server", "--config", node.config().toString());
-                var refused = second.redirectError(node.log().toFile()).start();
+                var second = CliRunner.builder("server", "--config", node.config().toString());
+                var secondProcess = second.redirectError(node.log().toFile()).start();
                 try {
-                    Await.until("the second process exits", () -> !refused.isAlive());
-                    assertThat(refused.exitValue()).isEqualTo(1);
+                    AwaitCondition.until(
+                            "the second process exits", () -> !secondProcess.isAlive());
+                    assertThat(secondProcess.exitValue()).isEqualTo(1);
                 } finally {
-                    refused.destroyForcibly();
+                    secondProcess.destroyForcibly();
                 }
 
                 assertThat(node.terminate()).isZero();
@@ -70,9 +71,9 @@ class ShutdownIT {
     }
 
     /// Makes the JVM write log lines of its own to standard error.
-    private static final class WithJvmLog extends Cluster.Here {
+    private static final class JvmLogEnvironment extends ProcessCluster.LoopbackEnvironment {
         @Override
-        public List<String> prefix(int node) {
+        public List<String> commandPrefix(int node) {
             return List.of("env", "WEIR_JVM_OPTS=-XX:TieredStopAtLevel=1 -Xlog:safepoint:stderr");
         }
     }

@@ -41,8 +41,8 @@ class SlowMachineIT {
     private static final Duration DURATION = Duration.ofSeconds(Long.getLong("slow.seconds", 60));
     private static final int BUSY_LOOPS = Integer.getInteger("slow.loops", 12);
     private static final List<String> ON_TWO_CORES = List.of("taskset", "-c", "0,1");
-    private static final FaultyDisks.Fault SLOW_FLUSHES =
-            new FaultyDisks.Fault("fdatasync,fsync", "SLOW", 0, "*");
+    private static final DiskFaultInjector.Fault SLOW_FLUSHES =
+            new DiskFaultInjector.Fault("fdatasync,fsync", "SLOW", 0, "*");
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 6;
 
@@ -58,7 +58,7 @@ class SlowMachineIT {
                 processes.add(startOnTwoCores(new ProcessBuilder("sh", "-c", loop)));
             }
             var builder =
-                    Cli.builder(
+                    CliRunner.builder(
                             "dev",
                             "--dir",
                             directory.resolve("dev").toString(),
@@ -77,7 +77,7 @@ class SlowMachineIT {
                                     .getAsString());
             try (var client = WeirClient.connect(connection)) {
                 client.admin().createTopic(new NewTopic(TOPIC, PARTITIONS, 3, Map.of()), false);
-                try (var load = Load.start(TOPIC, PARTITIONS, connection)) {
+                try (var load = VerifiableWorkload.start(TOPIC, PARTITIONS, connection)) {
                     var result =
                             measure(
                                     BUSY_LOOPS + " busy loops",
@@ -87,7 +87,7 @@ class SlowMachineIT {
 
                     assertThat(result.longestGapMs).isLessThan(10_000);
                     assertThat(result.elections).isLessThanOrEqualTo(3);
-                    load.finish();
+                    load.stopAndVerify();
                 }
             }
         } finally {
@@ -113,20 +113,20 @@ class SlowMachineIT {
                                         cluster.nodes()
                                                 .forEach(
                                                         node ->
-                                                                disks.fail(
+                                                                disks.inject(
                                                                         node.id(), SLOW_FLUSHES));
                                         run(load, DURATION);
                                     });
 
                     assertThat(result.elections).isZero();
                     assertThat(result.longestGapMs).isLessThan(15_000);
-                    assertThat(Cluster.partitions(client, TOPIC))
+                    assertThat(ProcessCluster.partitions(client, TOPIC))
                             .allMatch(partition -> partition.isr().size() == 3);
                     // A node that has not served a producer yet needs a metadata commit for its
                     // first one.
                     for (var node : cluster.nodes()) {
-                        try (var near = WeirClient.connect(node.address());
-                                var producer = near.producer(ProducerConfig.DEFAULT)) {
+                        try (var nodeClient = WeirClient.connect(node.address());
+                                var producer = nodeClient.producer(ProducerConfig.DEFAULT)) {
                             producer.send(ProducerRecord.of("other", null, new byte[1])).join();
                         }
                     }
@@ -137,7 +137,7 @@ class SlowMachineIT {
     void clusterElectsControllerWhileAllDisksAreSlow() {
         withLoad(
                 (disks, cluster, client, load) -> {
-                    cluster.nodes().forEach(node -> disks.fail(node.id(), SLOW_FLUSHES));
+                    cluster.nodes().forEach(node -> disks.inject(node.id(), SLOW_FLUSHES));
                     run(load, Duration.ofSeconds(15));
                     int first = cluster.controller(client);
 
@@ -148,7 +148,7 @@ class SlowMachineIT {
                                     load,
                                     () -> {
                                         cluster.node(first).kill();
-                                        Await.until(
+                                        AwaitCondition.until(
                                                 "node " + first + " leads nothing",
                                                 Duration.ofSeconds(90),
                                                 () -> leadsNothing(client, first));
@@ -169,8 +169,8 @@ class SlowMachineIT {
                             client,
                             load,
                             () -> {
-                                disks.fail(slow, SLOW_FLUSHES);
-                                Await.until(
+                                disks.inject(slow, SLOW_FLUSHES);
+                                AwaitCondition.until(
                                         "node " + slow + " leads nothing",
                                         () ->
                                                 leadsNothing(client, slow)
@@ -191,9 +191,9 @@ class SlowMachineIT {
                                     client,
                                     load,
                                     () -> {
-                                        cluster.nodes().forEach(ClusterNode::pause);
+                                        cluster.nodes().forEach(ClusterNodeProcess::pause);
                                         LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(15));
-                                        cluster.nodes().forEach(ClusterNode::resume);
+                                        cluster.nodes().forEach(ClusterNodeProcess::resume);
                                         run(load, Duration.ofSeconds(10));
                                     });
 
@@ -203,7 +203,11 @@ class SlowMachineIT {
     }
 
     private interface Scenario {
-        void run(FaultyDisks disks, Cluster cluster, WeirClient client, Load load);
+        void run(
+                DiskFaultInjector disks,
+                ProcessCluster cluster,
+                WeirClient client,
+                VerifiableWorkload load);
     }
 
     /// @param longestGapMs the longest time without any acknowledgement
@@ -212,24 +216,25 @@ class SlowMachineIT {
     /// Runs a scenario under load, and then checks that nothing was lost and no client saw an
     /// error.
     private void withLoad(Scenario scenario) {
-        var disks = FaultyDisks.compile(directory, 3);
-        try (var cluster = Cluster.start(directory, 3, disks);
+        var disks = DiskFaultInjector.compile(directory, 3);
+        try (var cluster = ProcessCluster.start(directory, 3, disks);
                 var client = cluster.connect()) {
             cluster.createTopic(client, TOPIC, PARTITIONS);
             cluster.createTopic(client, "other", 1);
-            try (var load = Load.start(TOPIC, PARTITIONS, cluster.connection())) {
+            try (var load = VerifiableWorkload.start(TOPIC, PARTITIONS, cluster.connection())) {
                 scenario.run(disks, cluster, client, load);
-                cluster.nodes().forEach(node -> disks.heal(node.id()));
-                load.finish();
+                cluster.nodes().forEach(node -> disks.clear(node.id()));
+                load.stopAndVerify();
             }
         }
     }
 
-    private static Result measure(String name, WeirClient client, Load load, Runnable fault) {
+    private static Result measure(
+            String name, WeirClient client, VerifiableWorkload load, Runnable fault) {
         long term = client.admin().describeQuorum().term();
         long acknowledged = load.acknowledged();
         load.takeLongestGapMs();
-        load.takeLongestGapOfOneMs();
+        load.takeLongestPartitionGapMs();
         fault.run();
         // A gap is recorded when it ends.
         load.awaitMore(PARTITIONS);
@@ -240,7 +245,7 @@ class SlowMachineIT {
                         + " records%n",
                 name,
                 result.longestGapMs,
-                load.takeLongestGapOfOneMs(),
+                load.takeLongestPartitionGapMs(),
                 result.elections,
                 term,
                 load.acknowledged() - acknowledged);
@@ -248,17 +253,17 @@ class SlowMachineIT {
     }
 
     private static List<Integer> partitionEpochs(WeirClient client) {
-        return Cluster.partitions(client, TOPIC).stream()
+        return ProcessCluster.partitions(client, TOPIC).stream()
                 .map(TopicDescription.Partition::partitionEpoch)
                 .toList();
     }
 
     private static boolean leadsNothing(WeirClient client, int nodeId) {
-        return Cluster.partitions(client, TOPIC).stream()
+        return ProcessCluster.partitions(client, TOPIC).stream()
                 .allMatch(partition -> partition.leader().orElse(nodeId) != nodeId);
     }
 
-    private static void run(Load load, Duration duration) {
+    private static void run(VerifiableWorkload load, Duration duration) {
         long endNs = System.nanoTime() + duration.toNanos();
         while (System.nanoTime() - endNs < 0) {
             load.awaitMore(PARTITIONS);
@@ -268,6 +273,6 @@ class SlowMachineIT {
     private static Process startOnTwoCores(ProcessBuilder builder) {
         var command = new ArrayList<>(ON_TWO_CORES);
         command.addAll(builder.command());
-        return Cli.start(builder.command(command));
+        return CliRunner.start(builder.command(command));
     }
 }

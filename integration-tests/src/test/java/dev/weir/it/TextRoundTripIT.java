@@ -17,20 +17,20 @@ class TextRoundTripIT {
 
     private static final int LINES = 60_000;
 
-    private DevNode node;
+    private DevNodeProcess node;
 
     @BeforeAll
-    void startANode(@TempDir Path directory) {
-        node = DevNode.start(directory);
+    void startNode(@TempDir Path directory) {
+        node = DevNodeProcess.start(directory);
     }
 
     @AfterAll
-    void endIt() {
+    void stopNode() {
         node.close();
     }
 
     @Test
-    void aTextComesBackByteForByte() {
+    void textRoundTripsByteForByte() {
         var text = SampleText.ofLines(LINES);
         node.run("topic", "create", "text", "--partitions", "1").assertSucceeded();
 
@@ -45,7 +45,7 @@ class TextRoundTripIT {
 
     @Test
     @Tag("long")
-    void aTextComesBackFromEveryCodec() {
+    void textRoundTripsWithEveryCodec() {
         var text = SampleText.ofLines(6_000);
         for (var codec : new String[] {"gzip", "snappy", "lz4", "zstd"}) {
             node.run("topic", "create", codec, "--partitions", "1").assertSucceeded();
@@ -59,7 +59,7 @@ class TextRoundTripIT {
     }
 
     @Test
-    void keysPartitionsAndOffsetsAreShownAsAsked() {
+    void printsKeysAndPartitionsInRequestedFormat() {
         node.run("topic", "create", "keyed", "--partitions", "3").assertSucceeded();
 
         var produced =
@@ -84,13 +84,13 @@ class TextRoundTripIT {
         assertThat(produced.outText().lines()).hasSize(3);
         var lines = consumed.outText().lines().toList();
         assertThat(lines).hasSize(3).anyMatch(line -> line.startsWith("b=2@"));
-        var ofA = lines.stream().filter(line -> line.startsWith("a=")).toList();
-        assertThat(ofA.get(0)).startsWith("a=1@");
-        assertThat(ofA.get(1)).startsWith("a=3@").endsWith(ofA.get(0).substring(3));
+        var linesOfKeyA = lines.stream().filter(line -> line.startsWith("a=")).toList();
+        assertThat(linesOfKeyA.get(0)).startsWith("a=1@");
+        assertThat(linesOfKeyA.get(1)).startsWith("a=3@").endsWith(linesOfKeyA.get(0).substring(3));
     }
 
     @Test
-    void aReadMayStartAtAnOffsetAndEndAfterACount() {
+    void consumeStartsAtOffsetAndStopsAfterCount() {
         node.run("topic", "create", "some", "--partitions", "1").assertSucceeded();
         node.runWithInput("0\n1\n2\n3\n4".getBytes(), "produce", "some").assertSucceeded();
 
@@ -114,7 +114,7 @@ class TextRoundTripIT {
     }
 
     @Test
-    void producingToATopicThatIsNotThereNamesTheCommandThatCreatesIt() {
+    void producingToUnknownTopicSuggestsCreateCommand() {
         var line =
                 node.runWithInput("x\n".getBytes(), "produce", "absent").assertFailedWithOneLine();
 

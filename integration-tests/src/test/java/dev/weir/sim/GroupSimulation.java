@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.Assignor;
+import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSubscription;
 
 import org.jspecify.annotations.Nullable;
@@ -16,131 +16,131 @@ final class GroupSimulation {
 
     static final List<String> TOPICS = List.of("a", "b", "c");
 
-    private final Engine engine;
-    private final GroupPlan plan;
-    private final GroupCounters tally = new GroupCounters();
-    private final GroupChecker checker;
-    private final OffsetsLog log;
-    private final GroupMetadata metadata;
-    private final List<GroupNode> nodes = new ArrayList<>();
-    private final List<GroupClient> clients = new ArrayList<>();
-    private final List<GroupStream> streams = new ArrayList<>();
+    private final SimulationEngine engine;
+    private final GroupSimulationPlan plan;
+    private final GroupSimulationCounters counters = new GroupSimulationCounters();
+    private final GroupInvariantChecker checker;
+    private final SimOffsetsLog log;
+    private final SimGroupMetadata metadata;
+    private final List<SimCoordinatorNode> nodes = new ArrayList<>();
+    private final List<SimGroupClient> clients = new ArrayList<>();
+    private final List<SimGroupStream> streams = new ArrayList<>();
     private long numbers;
     private boolean isFaulty = true;
 
     /// Runs a seed to its end, or to the first violation.
-    static Outcome run(long seed, boolean isTracing) {
+    static SimulationResult run(long seed, boolean isTracing) {
         return new GroupSimulation(seed, isTracing).run(seed);
     }
 
     private GroupSimulation(long seed, boolean isTracing) {
-        engine = new Engine(seed, isTracing);
-        plan = GroupPlan.draw(engine);
-        checker = new GroupChecker(this);
-        log = new OffsetsLog(this);
-        metadata = new GroupMetadata(this);
+        engine = new SimulationEngine(seed, isTracing);
+        plan = GroupSimulationPlan.random(engine);
+        checker = new GroupInvariantChecker(this);
+        log = new SimOffsetsLog(this);
+        metadata = new SimGroupMetadata(this);
         for (int id = 1; id <= plan.nodes(); id++) {
-            nodes.add(new GroupNode(this, id));
+            nodes.add(new SimCoordinatorNode(this, id));
         }
         for (int group = 0; group < plan.groups(); group++) {
             var name = "g" + group;
-            var assignor = Assignor.of(engine.pick(1, 1, 1, 2, 3, 4));
+            var assignor = AssignmentStrategy.of(engine.pick(1, 1, 1, 2, 3, 4));
             for (int i = 0; i < plan.consumers(); i++) {
-                clients.add(new GroupConsumer(this, profile(name, "c" + i, assignor)));
+                clients.add(new SimGroupConsumer(this, profile(name, "c" + i, assignor)));
             }
             for (int i = 0; i < plan.stubs(); i++) {
-                clients.add(new GroupStub(this, profile(name, "s" + i, assignor)));
+                clients.add(new SimGrpcStubMember(this, profile(name, "s" + i, assignor)));
             }
             for (int i = 0; i < plan.heartbeatMembers(); i++) {
-                clients.add(new GroupHeartbeatMember(this, profile(name, "h" + i, assignor)));
+                clients.add(new SimHeartbeatMember(this, profile(name, "h" + i, assignor)));
             }
         }
     }
 
-    private GroupClient.Profile profile(String group, String name, Assignor assignor) {
-        var instanceId = engine.below(3) == 0 ? name : "";
+    private SimGroupClient.Profile profile(String group, String name, AssignmentStrategy assignor) {
+        var instanceId = engine.nextInt(3) == 0 ? name : "";
         var topics = new TreeSet<String>();
         var pattern = "";
-        if (engine.below(4) == 0) {
+        if (engine.nextInt(4) == 0) {
             pattern = "[ab]";
         } else {
             topics.add("a");
-            topics.add(TOPICS.get(engine.below(TOPICS.size())));
+            topics.add(TOPICS.get(engine.nextInt(TOPICS.size())));
         }
-        return new GroupClient.Profile(
+        return new SimGroupClient.Profile(
                 group + "/" + name,
                 group,
                 instanceId,
                 new GroupSubscription(topics, pattern, assignor, ""));
     }
 
-    private Outcome run(long seed) {
-        @Nullable Violation violation = null;
+    private SimulationResult run(long seed) {
+        @Nullable InvariantViolation violation = null;
         try {
             metadata.start(1);
-            metadata.create("a", 1 + engine.below(6));
-            metadata.create("b", 1 + engine.below(3));
-            nodes.forEach(GroupNode::start);
+            metadata.create("a", 1 + engine.nextInt(6));
+            metadata.create("b", 1 + engine.nextInt(3));
+            nodes.forEach(SimCoordinatorNode::start);
             for (var client : clients) {
-                engine.at(engine.below(1_000), "start", client::start);
+                engine.schedule(engine.nextInt(1_000), "start", client::start);
             }
-            new GroupChaos(this).start();
-            while (engine.step(GroupPlan.END_MS)) {
+            new GroupFaultInjector(this).start();
+            while (engine.step(GroupSimulationPlan.END_MS)) {
                 // Every event is checked where it happens.
             }
-            new GroupRest(this).check();
-        } catch (Violation e) {
+            new GroupConvergenceChecker(this).check();
+        } catch (InvariantViolation e) {
             violation = e;
         } catch (RuntimeException | Error e) {
-            violation = new Violation("BROKEN", e.toString(), e);
+            violation = new InvariantViolation("BROKEN", e.toString(), e);
         }
         var trace = new ArrayList<String>();
         engine.traceTail().forEach(trace::add);
-        return new Outcome(
+        return new SimulationResult(
                 seed,
                 violation,
                 engine.nowMs(),
                 engine.events(),
                 engine.hash(),
-                tally,
+                counters,
                 plan.toString(),
                 trace);
     }
 
-    Engine engine() {
+    SimulationEngine engine() {
         return engine;
     }
 
-    GroupPlan plan() {
+    GroupSimulationPlan plan() {
         return plan;
     }
 
-    GroupCounters tally() {
-        return tally;
+    GroupSimulationCounters counters() {
+        return counters;
     }
 
-    GroupChecker checker() {
+    GroupInvariantChecker checker() {
         return checker;
     }
 
-    OffsetsLog log() {
+    SimOffsetsLog log() {
         return log;
     }
 
-    GroupMetadata metadata() {
+    SimGroupMetadata metadata() {
         return metadata;
     }
 
-    List<GroupNode> nodes() {
+    List<SimCoordinatorNode> nodes() {
         return nodes;
     }
 
-    List<GroupClient> clients() {
+    List<SimGroupClient> clients() {
         return clients;
     }
 
     /// Those that neither side has ended.
-    List<GroupStream> streams() {
+    List<SimGroupStream> streams() {
         return streams;
     }
 
@@ -172,11 +172,11 @@ final class GroupSimulation {
     }
 
     /// Whom a node that happens to be asked believes to coordinate; `null` if it does not know.
-    @Nullable GroupNode coordinator() {
-        var asked = nodes.get(engine.below(nodes.size()));
-        if (!asked.isUp() || asked.image().offset() == 0) {
+    @Nullable SimCoordinatorNode coordinator() {
+        var node = nodes.get(engine.nextInt(nodes.size()));
+        if (!node.isUp() || node.image().offset() == 0) {
             return null;
         }
-        return nodes.get(GroupMetadata.groupsPartition(asked.image()).leader().orElseThrow() - 1);
+        return nodes.get(SimGroupMetadata.groupsPartition(node.image()).leader().orElseThrow() - 1);
     }
 }

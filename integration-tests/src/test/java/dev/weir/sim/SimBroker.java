@@ -5,14 +5,14 @@ import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.broker.metadata.ProducerIds;
-import dev.weir.broker.metadata.ReplicaAssigner;
+import dev.weir.broker.metadata.ProducerIdAllocator;
+import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.ReplicaRequests;
-import dev.weir.replica.core.IsrOutcome;
+import dev.weir.replica.ReplicaControllerChannel;
+import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.shell.LocalPartition;
 
@@ -38,36 +38,37 @@ final class SimBroker {
     private static final int CALL_MS = 500;
     private static final int STOP_MS = 800;
 
-    private final Simulation simulation;
-    private final Engine engine;
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
     private final SimNode node;
-    private final SimGateway gateway;
-    private final NodeStorage storage;
-    private final ProducerIds producerIds;
+    private final SimControllerGateway gateway;
+    private final SimNodeStorage storage;
+    private final ProducerIdAllocator producerIds;
     private final BrokerLifecycle lifecycle;
-    private final SimSession session;
-    private @Nullable ReplicaAssigner follower;
-    private ClusterImage newest = ClusterImage.EMPTY;
+    private final SimHeartbeatSession session;
+    private @Nullable ReplicaAssignmentApplier follower;
+    private ClusterImage latest = ClusterImage.EMPTY;
     private ClusterImage followed = ClusterImage.EMPTY;
     private boolean isStopping;
     private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
-    private long lookedForFaultsMs;
+    private long lastFaultCheckMs;
 
-    SimBroker(Simulation simulation, SimNode node) {
+    SimBroker(ClusterSimulation simulation, SimNode node) {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.node = node;
-        this.gateway = new SimGateway(simulation, node);
+        this.gateway = new SimControllerGateway(simulation, node);
         this.storage =
-                new NodeStorage(
+                new SimNodeStorage(
                         simulation,
                         node,
-                        new SimLinks(simulation, node),
+                        new SimReplicaLinks(simulation, node),
                         new Requests(),
-                        this::directoryFailed);
+                        this::onDirectoryFailed);
         this.producerIds =
-                new ProducerIds(gateway, node.id(), node.incarnation(), Duration.ofSeconds(1));
-        this.session = new SimSession(simulation, node, gateway);
+                new ProducerIdAllocator(
+                        gateway, node.id(), node.incarnation(), Duration.ofSeconds(1));
+        this.session = new SimHeartbeatSession(simulation, node, gateway);
         this.lifecycle =
                 new BrokerLifecycle(
                         new LifecycleSettings(
@@ -99,19 +100,19 @@ final class SimBroker {
                 List.of());
     }
 
-    private void directoryFailed() {
+    private void onDirectoryFailed() {
         on(new LifecycleEvent.DirectoryFailed(storage.directoryId()));
     }
 
-    NodeStorage storage() {
+    SimNodeStorage storage() {
         return storage;
     }
 
-    ProducerIds producerIds() {
+    ProducerIdAllocator producerIds() {
         return producerIds;
     }
 
-    SimSession session() {
+    SimHeartbeatSession session() {
         return session;
     }
 
@@ -120,30 +121,31 @@ final class SimBroker {
         return followed;
     }
 
-    boolean serves() {
+    boolean isServing() {
         return follower != null && !isStopping;
     }
 
     void start() {
         step(new LifecycleEvent.Started());
-        engine.on(node, LIFECYCLE_TICK_MS, "lifecycle", this::tick);
+        engine.scheduleOn(node, LIFECYCLE_TICK_MS, "lifecycle", this::tick);
         if (node.voter() == null) {
-            engine.on(node, engine.below(FEED_MS), "feed", this::askImage);
+            engine.scheduleOn(node, engine.nextInt(FEED_MS), "feed", this::fetchImage);
         }
     }
 
     // ------------------------------------------------------------------ lifecycle
 
     private void tick() {
-        engine.on(node, LIFECYCLE_TICK_MS, "lifecycle", this::tick);
+        engine.scheduleOn(node, LIFECYCLE_TICK_MS, "lifecycle", this::tick);
         step(new LifecycleEvent.Tick());
-        if (simulation.rot().isOn() && engine.nowMs() - lookedForFaultsMs >= FAULTS_MS) {
-            lookedForFaultsMs = engine.nowMs();
-            lookForFaults();
+        if (simulation.corruptionInjector().isEnabled()
+                && engine.nowMs() - lastFaultCheckMs >= FAULTS_MS) {
+            lastFaultCheckMs = engine.nowMs();
+            checkForFaults();
         }
     }
 
-    private void lookForFaults() {
+    private void checkForFaults() {
         var now = storage.faults();
         if (!now.equals(faults)) {
             engine.trace("node " + node.id() + " reports " + now);
@@ -153,40 +155,41 @@ final class SimBroker {
     }
 
     private void on(LifecycleEvent event) {
-        engine.on(node, engine.below(3), "membership", () -> step(event));
+        engine.scheduleOn(node, engine.nextInt(3), "membership", () -> step(event));
     }
 
     private void step(LifecycleEvent event) {
-        for (var effect : lifecycle.on(event, node.monotonicMs())) {
+        for (var effect : lifecycle.handle(event, node.monotonicMs())) {
             switch (effect) {
-                case LifecycleEffect.Call call -> call(call);
-                case LifecycleEffect.Follow(var offset) -> registered(offset);
+                case LifecycleEffect.CallController call -> call(call);
+                case LifecycleEffect.StartApplyingMetadata(var offset) -> onRegistered(offset);
                 case LifecycleEffect.OpenSession _ -> session.open();
-                case LifecycleEffect.Beat _ -> session.beat(followed.offset());
-                case LifecycleEffect.ReadLogEnds(var wanted) -> readLogEnds(wanted);
-                case LifecycleEffect.AnswerIsr(var partition, var number, var outcome) ->
-                        answerIsr(partition, number, outcome);
+                case LifecycleEffect.SendHeartbeat _ -> session.sendHeartbeat(followed.offset());
+                case LifecycleEffect.ReadLogEnds(var partitions) -> readLogEnds(partitions);
+                case LifecycleEffect.CompleteIsrProposal(var partition, var number, var outcome) ->
+                        onIsrOutcome(partition, number, outcome);
                 case LifecycleEffect.LivenessChanged(var isLive) ->
                         engine.trace("node " + node.id() + (isLive ? " is live" : " is fenced"));
-                case LifecycleEffect.MarkUnproven(var id) -> storage.markUnproven(id);
-                case LifecycleEffect.Waiting _ -> {}
+                case LifecycleEffect.MarkUnproven(var id) -> storage.markUnverified(id);
+                case LifecycleEffect.LogWaiting _ -> {}
                 case LifecycleEffect.LeadersMoved _ -> drain();
                 case LifecycleEffect.RejectedAsDuplicate(var reason) ->
                         simulation.checker().fail("U", "a restart is rejected: " + reason);
-                case LifecycleEffect.Expelled(var reason) ->
+                case LifecycleEffect.Terminate(var reason) ->
                         simulation.checker().fail("R", "node " + node.id() + ": " + reason);
             }
         }
     }
 
-    private void call(LifecycleEffect.Call call) {
+    private void call(LifecycleEffect.CallController call) {
         gateway.submit(call.command(), Duration.ofMillis(call.timeoutMs()))
-                .thenAccept(outcome -> on(new LifecycleEvent.Answered(call.callId(), outcome)));
+                .thenAccept(
+                        outcome -> on(new LifecycleEvent.CallCompleted(call.callId(), outcome)));
     }
 
-    private void readLogEnds(SortedSet<TopicIdPartition> wanted) {
+    private void readLogEnds(SortedSet<TopicIdPartition> partitions) {
         var ends = new TreeMap<TopicIdPartition, ControllerCommand.LogEnd>();
-        for (var one : wanted) {
+        for (var one : partitions) {
             storage.local(one)
                     .ifPresent(
                             local ->
@@ -196,27 +199,27 @@ final class SimBroker {
                                                     local.log().latestEpoch(),
                                                     local.log().logEndOffset())));
         }
-        on(new LifecycleEvent.LogEnds(ends));
+        on(new LifecycleEvent.LogEndsRead(ends));
     }
 
     /// Now and then twice.
-    private void answerIsr(TopicIdPartition partition, long number, IsrOutcome outcome) {
+    private void onIsrOutcome(TopicIdPartition partition, long number, AlterIsrOutcome outcome) {
         if (engine.isTracing()) {
             engine.trace(node.id() + " hears " + number + " " + outcome);
         }
-        var isTwice = simulation.net().isFaulty() && engine.chance(50);
+        var isDuplicated = simulation.net().isFaulty() && engine.chance(50);
         storage.local(partition)
                 .ifPresent(
                         local -> {
-                            local.isrAnswered(number, outcome);
-                            if (isTwice) {
-                                local.isrAnswered(number, outcome);
+                            local.onIsrResponse(number, outcome);
+                            if (isDuplicated) {
+                                local.onIsrResponse(number, outcome);
                             }
                         });
     }
 
     /// What partitions want of the controller, on its way to the lifecycle's thread.
-    private final class Requests implements ReplicaRequests {
+    private final class Requests implements ReplicaControllerChannel {
 
         @Override
         public void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal) {
@@ -233,8 +236,8 @@ final class SimBroker {
         }
 
         @Override
-        public void leaderLacksRecords(
-                TopicIdPartition partition, ReplicaEffect.KeepCommitted kept) {
+        public void reportIncompleteLeader(
+                TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader kept) {
             engine.trace(node.id() + " p" + partition.partition() + " " + kept);
             on(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
         }
@@ -242,48 +245,49 @@ final class SimBroker {
 
     // ------------------------------------------------------------------ metadata
 
-    private void registered(long offset) {
-        storage.registered();
+    private void onRegistered(long offset) {
+        storage.onRegistered();
         engine.trace("node " + node.id() + " registered at " + offset);
-        follower = new ReplicaAssigner(node.id(), Map.of(), storage, offset, this::followed);
+        follower =
+                new ReplicaAssignmentApplier(node.id(), Map.of(), storage, offset, this::followed);
         follow();
     }
 
     private void followed(ClusterImage image) {
         followed = image;
-        on(new LifecycleEvent.ImageFollowed(image));
+        on(new LifecycleEvent.ImageApplied(image));
     }
 
     /// An image of the local voter, or of the feed.
     void onImage(ClusterImage image) {
-        if (image.offset() >= newest.offset()) {
-            newest = image;
-            engine.on(node, engine.below(10), "follow", this::follow);
+        if (image.offset() >= latest.offset()) {
+            latest = image;
+            engine.scheduleOn(node, engine.nextInt(10), "follow", this::follow);
         }
     }
 
     private void follow() {
         if (follower != null) {
-            follower.follow(newest);
+            follower.apply(latest);
         }
     }
 
     /// A node without a voter asks some voter for what is newer.
-    private void askImage() {
-        engine.on(node, FEED_MS + engine.below(FEED_MS), "feed", this::askImage);
-        var from = simulation.node(1 + engine.below(Plan.VOTERS));
-        var request = Net.Parcel.of(from, "feed request", () -> giveImage(from));
-        simulation.net().datagram(node.id(), from.id(), Net.LANE_CONTROL, request);
+    private void fetchImage() {
+        engine.scheduleOn(node, FEED_MS + engine.nextInt(FEED_MS), "feed", this::fetchImage);
+        var from = simulation.node(1 + engine.nextInt(ClusterSimulationPlan.VOTERS));
+        var request = SimNetwork.Packet.of(from, "feed request", () -> sendImage(from));
+        simulation.net().send(node.id(), from.id(), SimNetwork.LANE_CONTROL, request);
     }
 
-    private void giveImage(SimNode from) {
+    private void sendImage(SimNode from) {
         var voter = from.voter();
-        if (voter == null || voter.image().offset() <= newest.offset()) {
+        if (voter == null || voter.image().offset() <= latest.offset()) {
             return;
         }
         var image = voter.image();
-        var answer =
-                Net.Parcel.of(
+        var response =
+                SimNetwork.Packet.of(
                         node,
                         "image",
                         () -> {
@@ -291,7 +295,7 @@ final class SimBroker {
                                 onImage(image);
                             }
                         });
-        simulation.net().datagram(from.id(), node.id(), Net.LANE_CONTROL, answer);
+        simulation.net().send(from.id(), node.id(), SimNetwork.LANE_CONTROL, response);
     }
 
     // ------------------------------------------------------------------ controlled shutdown
@@ -299,20 +303,20 @@ final class SimBroker {
     /// Stops in order: leaders move, what waits is answered, everything is flushed, the process
     /// ends and a new one starts.
     void shutDown() {
-        step(new LifecycleEvent.StopWanted(STOP_MS));
+        step(new LifecycleEvent.ShutdownRequested(STOP_MS));
     }
 
     private void drain() {
         isStopping = true;
         storage.partitions().forEach(LocalPartition::drain);
-        engine.on(node, 100 + engine.below(400), "close", this::close);
+        engine.scheduleOn(node, 100 + engine.nextInt(400), "close", this::close);
     }
 
     private void close() {
         var waiting = new ArrayList<CompletableFuture<Void>>();
         storage.partitions().forEach(partition -> waiting.add(partition.close()));
         CompletableFuture.allOf(waiting.toArray(CompletableFuture[]::new))
-                .thenRun(() -> engine.on(node, 1, "exit", this::exit));
+                .thenRun(() -> engine.scheduleOn(node, 1, "exit", this::exit));
     }
 
     private void exit() {
@@ -320,6 +324,6 @@ final class SimBroker {
         storage.markClean();
         session.close();
         node.exit();
-        engine.at(100 + engine.below(1_000), "start", node::start);
+        engine.schedule(100 + engine.nextInt(1_000), "start", node::start);
     }
 }

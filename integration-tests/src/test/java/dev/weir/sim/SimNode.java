@@ -2,36 +2,36 @@
 package dev.weir.sim;
 
 import dev.weir.log.LogException;
-import dev.weir.log.checkpoint.FailedMarker;
+import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.Endpoint;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.UUID;
 
 /// One machine with its disk, and the process on it, which may die and come back.
-final class SimNode implements Engine.Process {
+final class SimNode implements SimulationEngine.Process {
 
     /// The power goes in the middle of a disk operation; nothing catches it and goes on.
-    private static final class PowerCut extends Error {
+    private static final class PowerLossError extends Error {
         private static final long serialVersionUID = 1L;
     }
 
-    private final Simulation simulation;
+    private final ClusterSimulation simulation;
     private final int id;
-    private final @Nullable Voter voter;
+    private final @Nullable SimMetadataVoter voter;
     private SimulatedDisk disk = new SimulatedDisk();
     private UUID directoryId;
     private int boot = 1;
     private String host;
     private boolean dropsProbes;
-    private long lives;
-    private long life;
-    private long stoppedUntilMs;
+    private long startCount;
+    private long runId;
+    private long pausedUntilMs;
     private boolean isDying;
     private boolean isExiting;
     private boolean isDiskFailing;
@@ -48,20 +48,20 @@ final class SimNode implements Engine.Process {
     private UUID incarnation = new UUID(0, 0);
     private @Nullable SimBroker broker;
 
-    SimNode(Simulation simulation, int id, boolean isVoter) {
+    SimNode(ClusterSimulation simulation, int id, boolean isVoter) {
         this.simulation = simulation;
         this.id = id;
         this.host = "node" + id;
         this.directoryId = simulation.uuid();
-        NodeStorage.format(disk, simulation.clusterId(), id, directoryId);
-        this.voter = isVoter ? new Voter(this, simulation) : null;
+        SimNodeStorage.format(disk, simulation.clusterId(), id, directoryId);
+        this.voter = isVoter ? new SimMetadataVoter(this, simulation) : null;
     }
 
     int id() {
         return id;
     }
 
-    Simulation simulation() {
+    ClusterSimulation simulation() {
         return simulation;
     }
 
@@ -92,7 +92,7 @@ final class SimNode implements Engine.Process {
     }
 
     boolean respondsToProbes() {
-        return !dropsProbes && !isStopped();
+        return !dropsProbes && !isPaused();
     }
 
     int boot() {
@@ -103,7 +103,7 @@ final class SimNode implements Engine.Process {
         return incarnation;
     }
 
-    @Nullable Voter voter() {
+    @Nullable SimMetadataVoter voter() {
         return voter;
     }
 
@@ -117,11 +117,11 @@ final class SimNode implements Engine.Process {
     }
 
     boolean isUp() {
-        return life > 0;
+        return runId > 0;
     }
 
-    boolean isStopped() {
-        return stoppedUntilMs > simulation.engine().nowMs();
+    boolean isPaused() {
+        return pausedUntilMs > simulation.engine().nowMs();
     }
 
     long monotonicMs() {
@@ -133,53 +133,53 @@ final class SimNode implements Engine.Process {
     }
 
     /// Processes that ran here so far.
-    long lives() {
-        return lives;
+    long startCount() {
+        return startCount;
     }
 
     @Override
-    public long life() {
-        return life;
+    public long runId() {
+        return runId;
     }
 
     @Override
-    public long stoppedUntilMs() {
-        return stoppedUntilMs;
+    public long pausedUntilMs() {
+        return pausedUntilMs;
     }
 
     @Override
     public void run(Runnable task) {
         try {
             task.run();
-        } catch (PowerCut _) {
+        } catch (PowerLossError _) {
             // Below.
         } catch (LogException | IllegalStateException | IllegalArgumentException e) {
             var isExpected = isDying || (isDiskFailing && e instanceof LogException);
             if (!isExpected) {
-                simulation.checker().broken("node " + id, e);
+                simulation.checker().onUnexpectedException("node " + id, e);
             }
         }
         if (isDying) {
             // What was sent before the power went counts.
-            simulation.checker().lastWords(this);
+            simulation.checker().checkBeforeCrash(this);
             die(true);
         } else if (isExiting) {
             isExiting = false;
             die(false);
         } else {
-            simulation.checker().after(this);
+            simulation.checker().checkAfterEvent(this);
         }
     }
 
     void start() {
-        if (isUp() || isDiskRefused()) {
+        if (isUp() || hasFailedMarker()) {
             return;
         }
-        life = ++lives;
+        runId = ++startCount;
         incarnation = simulation.uuid();
-        stoppedUntilMs = 0;
+        pausedUntilMs = 0;
         simulation.engine().trace("node " + id + " starts, incarnation " + incarnation);
-        if (lives > 1) {
+        if (startCount > 1) {
             simulation.counters().newIncarnations++;
         }
         run(
@@ -187,7 +187,7 @@ final class SimNode implements Engine.Process {
                     var started = new SimBroker(simulation, this);
                     broker = started;
                     if (voter != null) {
-                        var controller = new ControllerDriver(this, voter, simulation);
+                        var controller = new SimControllerDriver(this, voter, simulation);
                         controller.start();
                         voter.start(controller, started::onImage);
                     }
@@ -197,14 +197,14 @@ final class SimNode implements Engine.Process {
 
     /// Stops the process for a while, as SIGSTOP does; the network goes on taking what it is sent.
     void pause(long ms) {
-        stoppedUntilMs = Math.max(stoppedUntilMs, simulation.engine().nowMs() + ms);
+        pausedUntilMs = Math.max(pausedUntilMs, simulation.engine().nowMs() + ms);
     }
 
     /// Goes on, and stays as it is.
     void resume() {
-        stoppedUntilMs = 0;
-        simulation.engine().release(this);
-        disk.inject(_ -> new Fault.None());
+        pausedUntilMs = 0;
+        simulation.engine().resume(this);
+        disk.inject(_ -> new DiskFault.None());
     }
 
     /// The process dies; the system goes on, and its page cache with it.
@@ -226,19 +226,21 @@ final class SimNode implements Engine.Process {
         if (!isUp()) {
             boot++;
             disk = disk.crashed(CrashPolicy.random(simulation.engine().random.nextLong()));
-            simulation.checker().lostPower(this);
+            simulation.checker().onPowerLost(this);
         } else if (isTorn && !isDying) {
-            simulation.checker().doomed(this);
-            var left = new int[] {1 + simulation.engine().below(12)};
+            simulation.checker().onPowerLossScheduled(this);
+            var remaining = new int[] {1 + simulation.engine().nextInt(12)};
             disk.inject(
                     _ -> {
-                        if (isDying || --left[0] <= 0) {
+                        if (isDying || --remaining[0] <= 0) {
                             isDying = true;
-                            throw new PowerCut();
+                            throw new PowerLossError();
                         }
-                        return new Fault.None();
+                        return new DiskFault.None();
                     });
-            simulation.engine().on(this, 60, "power", () -> isDying = simulation.net().isFaulty());
+            simulation
+                    .engine()
+                    .scheduleOn(this, 60, "power", () -> isDying = simulation.net().isFaulty());
         } else {
             die(true);
         }
@@ -247,10 +249,10 @@ final class SimNode implements Engine.Process {
     private void die(boolean isPowerLost) {
         var engine = simulation.engine();
         engine.trace("node " + id + (isPowerLost ? " loses power" : " crashes"));
-        simulation.checker().died(this);
-        life = 0;
+        simulation.checker().onProcessDied(this);
+        runId = 0;
         isDying = false;
-        stoppedUntilMs = 0;
+        pausedUntilMs = 0;
         if (voter != null) {
             voter.stop();
         }
@@ -265,33 +267,33 @@ final class SimNode implements Engine.Process {
             boot++;
             disk = disk.crashed(CrashPolicy.random(engine.random.nextLong()));
             simulation.counters().powerLosses++;
-            simulation.checker().lostPower(this);
+            simulation.checker().onPowerLost(this);
         } else {
             disk = disk.restarted();
             simulation.counters().crashes++;
         }
-        isDiskFailing = isDiskRefused();
-        simulation.connectionsLost(this, last);
+        isDiskFailing = hasFailedMarker();
+        simulation.onConnectionsLost(this, last);
     }
 
     /// One of the next flushes of a log fails: it loses what it was to make durable, and the disk
     /// says so once.
     void failDisk() {
         isDiskFailing = true;
-        forgetDisks();
-        simulation.checker().diskFails(this);
+        dropOldDisks();
+        simulation.checker().onDiskFailing(this);
         disk.inject(
                 operation -> {
-                    var strikes =
+                    var isTarget =
                             operation.kind() == DiskOperation.Kind.FLUSH
                                     && operation.path().toString().endsWith(".log");
-                    if (!strikes) {
-                        return new Fault.None();
+                    if (!isTarget) {
+                        return new DiskFault.None();
                     }
                     simulation.engine().trace("node " + id + ": a flush fails");
                     simulation.counters().diskFailures++;
-                    disk.inject(_ -> new Fault.None());
-                    return new Fault.IoError();
+                    disk.inject(_ -> new DiskFault.None());
+                    return new DiskFault.IoError();
                 });
     }
 
@@ -301,31 +303,31 @@ final class SimNode implements Engine.Process {
     }
 
     /// Whether the directory failed, and no process opens it before somebody has looked at it.
-    private boolean isDiskRefused() {
-        return disk.exists(NodeStorage.PATH.resolve(FailedMarker.FILE));
+    private boolean hasFailedMarker() {
+        return disk.exists(SimNodeStorage.PATH.resolve(DiskFailureMarker.FILE));
     }
 
     /// An operator gives a failed directory back, and starts the node.
     void repair() {
-        if (!isDiskRefused()) {
+        if (!hasFailedMarker()) {
             return;
         }
         simulation.engine().trace("node " + id + " is repaired");
         crash();
-        disk.delete(NodeStorage.PATH.resolve(FailedMarker.FILE));
-        disk.syncDirectory(NodeStorage.PATH);
+        disk.delete(SimNodeStorage.PATH.resolve(DiskFailureMarker.FILE));
+        disk.syncDirectory(SimNodeStorage.PATH);
         isDiskFailing = false;
-        simulation.checker().diskRepaired(this);
+        simulation.checker().onDiskRepaired(this);
         start();
     }
 
-    private void forgetDisks() {
+    private void dropOldDisks() {
         lastDisk = null;
         earlierDisk = null;
     }
 
     /// The metadata have heard of the process that runs.
-    void registered() {
+    void onRegistered() {
         isRegistered = true;
     }
 
@@ -338,21 +340,21 @@ final class SimNode implements Engine.Process {
     /// The disk is what it was earlier. The process must be down.
     ///
     /// @param isOfEarlierProcess the last one that ran never used it
-    void putBack(SimulatedDisk earlier, boolean isOfEarlierProcess) {
+    void restoreDisk(SimulatedDisk earlier, boolean isOfEarlierProcess) {
         simulation.engine().trace("node " + id + " has an old disk");
         disk = earlier.restarted();
-        forgetDisks();
-        simulation.checker().putBack(this, isOfEarlierProcess);
+        dropOldDisks();
+        simulation.checker().onDiskRestored(this, isOfEarlierProcess);
     }
 
     /// The disk is replaced by an empty one. The process must be down.
     void wipe() {
-        forgetDisks();
+        dropOldDisks();
         disk = new SimulatedDisk();
         isDiskFailing = false;
         directoryId = simulation.uuid();
-        NodeStorage.format(disk, simulation.clusterId(), id, directoryId);
+        SimNodeStorage.format(disk, simulation.clusterId(), id, directoryId);
         simulation.counters().wipes++;
-        simulation.checker().wiped(this);
+        simulation.checker().onDiskWiped(this);
     }
 }

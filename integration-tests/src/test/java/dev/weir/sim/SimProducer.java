@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.metadata.ProducerIds;
+import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.core.BatchFailure;
 import dev.weir.client.core.PartitionAccumulator;
 import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
-import dev.weir.client.core.ProducerIdentity;
+import dev.weir.client.core.ProducerIdAndEpoch;
 import dev.weir.record.Compression;
 
 import org.jspecify.annotations.Nullable;
@@ -27,18 +27,18 @@ final class SimProducer {
     private static final int TICK_MS = 50;
     private static final int MEMORY_BYTES = 2 << 10;
 
-    private final Simulation simulation;
-    private final Engine engine;
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
     private final ProducerCore<Integer> core;
     private final List<TopicPartition> partitions = new ArrayList<>();
     private final List<PartitionAccumulator<Integer>> accumulators = new ArrayList<>();
-    private final Map<Long, ProduceStream> streams = new LinkedHashMap<>();
+    private final Map<Long, SimProduceStream> streams = new LinkedHashMap<>();
     private final int[] epochs;
     private final int paceMs;
-    private int unanswered;
-    private boolean isAskingIdentity;
+    private int pendingRecords;
+    private boolean isRequestingProducerId;
 
-    SimProducer(Simulation simulation, int partitionCount, int paceMs) {
+    SimProducer(ClusterSimulation simulation, int partitionCount, int paceMs) {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.paceMs = paceMs;
@@ -54,19 +54,19 @@ final class SimProducer {
                         engine.pick(0, 5, 20) * 1_000_000L,
                         simulation.plan().deliveryMs() * 1_000_000L);
         for (int partition = 0; partition < partitionCount; partition++) {
-            partitions.add(new TopicPartition(Simulation.TOPIC, partition));
+            partitions.add(new TopicPartition(ClusterSimulation.TOPIC, partition));
             accumulators.add(new PartitionAccumulator<>(settings));
         }
     }
 
     void start() {
-        engine.at(engine.below(500), "send", this::send);
-        engine.at(TICK_MS, "producer tick", this::tick);
+        engine.schedule(engine.nextInt(500), "send", this::send);
+        engine.schedule(TICK_MS, "producer tick", this::tick);
     }
 
     /// Records whose sender has not been told yet.
-    int unanswered() {
-        return unanswered;
+    int pendingRecords() {
+        return pendingRecords;
     }
 
     private long nowNs() {
@@ -77,14 +77,14 @@ final class SimProducer {
         if (!simulation.net().isFaulty()) {
             return;
         }
-        engine.at(1 + engine.below(2 * paceMs), "send", this::send);
+        engine.schedule(1 + engine.nextInt(2 * paceMs), "send", this::send);
         sendBurst();
     }
 
     /// Sends one record, or a few, to a random partition.
     void sendBurst() {
-        int partition = engine.below(partitions.size());
-        var burst = engine.below(8) == 0 ? 1 + engine.below(6) : 1;
+        int partition = engine.nextInt(partitions.size());
+        var burst = engine.nextInt(8) == 0 ? 1 + engine.nextInt(6) : 1;
         for (int i = 0; i < burst; i++) {
             append(partition);
         }
@@ -94,14 +94,14 @@ final class SimProducer {
     private void append(int partition) {
         var record = simulation.checker().newRecord();
         simulation.counters().clientOperations++;
-        unanswered++;
+        pendingRecords++;
         // Some span several sectors of a disk, so that a power loss can take a part of one.
-        int size = 8 + engine.below(engine.below(3) == 0 ? 1_500 : 300);
+        int size = 8 + engine.nextInt(engine.nextInt(3) == 0 ? 1_500 : 300);
         var value = ByteBuffer.allocate(size).putLong(record).array();
         var accumulator = accumulators.get(partition);
         var wallMs = simulation.wallMs();
         if (!accumulator.tryAppend(wallMs, null, value, List.of(), record)) {
-            accumulator.offerMemory(new byte[MEMORY_BYTES], 80 + value.length, nowNs(), 0);
+            accumulator.offerBuffer(new byte[MEMORY_BYTES], 80 + value.length, nowNs(), 0);
             if (!accumulator.tryAppend(wallMs, null, value, List.of(), record)) {
                 throw new IllegalStateException("a record does not fit into a new batch");
             }
@@ -110,33 +110,33 @@ final class SimProducer {
 
     private void poll(int partition) {
         var id = partitions.get(partition);
-        while (core.hasRoom(id)) {
+        while (core.hasCapacity(id)) {
             var batch = accumulators.get(partition).poll(nowNs(), false);
             if (batch == null) {
                 return;
             }
-            carryOut(core.onBatch(id, batch, nowNs()));
+            applyEffects(core.onBatch(id, batch, nowNs()));
         }
     }
 
     private void tick() {
-        engine.at(TICK_MS, "producer tick", this::tick);
-        if (unanswered == 0) {
+        engine.schedule(TICK_MS, "producer tick", this::tick);
+        if (pendingRecords == 0) {
             return;
         }
-        carryOut(core.onTick(nowNs()));
+        applyEffects(core.onTick(nowNs()));
         for (int partition = 0; partition < partitions.size(); partition++) {
             var accumulator = accumulators.get(partition);
-            for (var late = accumulator.pollExpired(nowNs());
-                    late != null;
-                    late = accumulator.pollExpired(nowNs())) {
-                failed(late);
+            for (var expired = accumulator.pollExpired(nowNs());
+                    expired != null;
+                    expired = accumulator.pollExpired(nowNs())) {
+                onFailed(expired);
             }
             poll(partition);
         }
     }
 
-    private void carryOut(List<ProducerEffect<Integer>> effects) {
+    private void applyEffects(List<ProducerEffect<Integer>> effects) {
         for (var effect : effects) {
             switch (effect) {
                 case ProducerEffect.Send<Integer>(
@@ -146,25 +146,25 @@ final class SimProducer {
                                 var batch) ->
                         send(streamId, requestId, partition, batch);
                 case ProducerEffect.OpenStream<Integer>(var node, var streamId) -> {
-                    var stream = new ProduceStream(simulation, this, node, streamId);
+                    var stream = new SimProduceStream(simulation, this, node, streamId);
                     streams.put(streamId, stream);
                     stream.open();
                 }
-                case ProducerEffect.EndStream<Integer>(var streamId) -> {
+                case ProducerEffect.CloseStream<Integer>(var streamId) -> {
                     var stream = streams.remove(streamId);
                     if (stream != null) {
                         stream.close();
                     }
                 }
-                case ProducerEffect.TakeIdentity<Integer>(var last) -> takeIdentity(last);
+                case ProducerEffect.InitProducerId<Integer>(var last) -> requestProducerId(last);
                 case ProducerEffect.FindLeaders<Integer> _ -> findLeaders();
                 case ProducerEffect.Displaced<Integer> displaced ->
                         throw new IllegalStateException("no partition is gone: " + displaced);
-                case ProducerEffect.Suspect<Integer> _ -> {
+                case ProducerEffect.ProbeNode<Integer> _ -> {
                     // Whether a host can be reached is the shell's to find out.
                 }
                 case ProducerEffect.Delivered<Integer>(var partition, var batch, var ack) -> {
-                    unanswered -= batch.recordCount();
+                    pendingRecords -= batch.recordCount();
                     simulation.counters().acknowledged += batch.recordCount();
                     var records = new int[batch.recordCount()];
                     for (int i = 0; i < records.length; i++) {
@@ -172,22 +172,22 @@ final class SimProducer {
                     }
                     simulation
                             .checker()
-                            .acknowledged(partition.partition(), ack.baseOffset(), records);
+                            .onAcknowledged(partition.partition(), ack.baseOffset(), records);
                 }
                 case ProducerEffect.Failed<Integer>(_, var batch, var failure) -> {
-                    if (failure instanceof BatchFailure.Refused) {
-                        simulation.counters().refusedToClient++;
+                    if (failure instanceof BatchFailure.Rejected) {
+                        simulation.counters().rejectedToClient++;
                     } else {
                         simulation.counters().unknownToClient++;
                     }
-                    failed(batch);
+                    onFailed(batch);
                 }
             }
         }
     }
 
-    private void failed(ProducerBatch<Integer> batch) {
-        unanswered -= batch.recordCount();
+    private void onFailed(ProducerBatch<Integer> batch) {
+        pendingRecords -= batch.recordCount();
     }
 
     private void send(
@@ -204,109 +204,114 @@ final class SimProducer {
 
     // ------------------------------------------------------------------ what streams report
 
-    void opened(long streamId, long creditBytes) {
-        carryOut(core.onStreamOpened(streamId, creditBytes, nowNs()));
+    void onStreamOpened(long streamId, long creditBytes) {
+        applyEffects(core.onStreamOpened(streamId, creditBytes, nowNs()));
     }
 
-    void answered(
+    void onResponse(
             long streamId,
             long requestId,
-            dev.weir.client.core.ProduceOutcome outcome,
+            dev.weir.client.core.ProduceAttemptResult outcome,
             long creditBytes) {
-        carryOut(core.onAnswer(streamId, requestId, outcome, creditBytes, nowNs()));
+        applyEffects(core.onResponse(streamId, requestId, outcome, creditBytes, nowNs()));
     }
 
-    void ended(long streamId, String why) {
+    void onStreamEnded(long streamId, String reason) {
         streams.remove(streamId);
-        carryOut(core.onStreamEnded(streamId, new IllegalStateException(why), nowNs()));
+        applyEffects(core.onStreamEnded(streamId, new IllegalStateException(reason), nowNs()));
     }
 
-    List<ProduceStream> streams() {
+    List<SimProduceStream> streams() {
         return List.copyOf(streams.values());
     }
 
     // ------------------------------------------------------------------ unary questions
 
     /// Any node answers, or nobody: then a timeout does.
-    private void takeIdentity(@Nullable ProducerIdentity last) {
-        isAskingIdentity = true;
-        var node = simulation.node(1 + engine.below(simulation.plan().nodes()));
+    private void requestProducerId(@Nullable ProducerIdAndEpoch last) {
+        isRequestingProducerId = true;
+        var node = simulation.node(1 + engine.nextInt(simulation.plan().nodes()));
         var done = new boolean[1];
-        simulation.ask(
+        simulation.sendRequest(
                 node,
                 "init producer",
                 broker -> {
                     if (last == null) {
-                        broker.producerIds().fresh(answer -> identified(node, answer, done));
+                        broker.producerIds()
+                                .allocate(response -> onProducerIdResponse(node, response, done));
                     } else {
                         broker.producerIds()
                                 .nextEpoch(
                                         last.producerId(),
                                         last.producerEpoch(),
-                                        answer -> identified(node, answer, done));
+                                        response -> onProducerIdResponse(node, response, done));
                     }
                 });
-        engine.at(
+        engine.schedule(
                 1_200,
                 "init producer timeout",
                 () -> {
                     if (!done[0]) {
                         done[0] = true;
-                        isAskingIdentity = false;
-                        carryOut(core.onIdentityRefused(null, nowNs()));
+                        isRequestingProducerId = false;
+                        applyEffects(core.onIdentityFailed(null, nowNs()));
                     }
                 });
     }
 
-    private void identified(SimNode node, ProducerIds.Answer answer, boolean[] done) {
-        simulation.answer(
+    private void onProducerIdResponse(
+            SimNode node, ProducerIdAllocator.Result response, boolean[] done) {
+        simulation.sendResponse(
                 node,
                 "producer identity",
                 () -> {
-                    if (done[0] || !isAskingIdentity) {
+                    if (done[0] || !isRequestingProducerId) {
                         return;
                     }
                     done[0] = true;
-                    isAskingIdentity = false;
-                    if (answer instanceof ProducerIds.Answer.Given(var id, var epoch)) {
-                        carryOut(core.onIdentity(new ProducerIdentity(id, (short) epoch), nowNs()));
+                    isRequestingProducerId = false;
+                    if (response
+                            instanceof ProducerIdAllocator.Result.Allocated(var id, var epoch)) {
+                        applyEffects(
+                                core.onIdentity(
+                                        new ProducerIdAndEpoch(id, (short) epoch), nowNs()));
                     } else {
-                        carryOut(core.onIdentityRefused(null, nowNs()));
+                        applyEffects(core.onIdentityFailed(null, nowNs()));
                     }
                 });
     }
 
     private void findLeaders() {
-        var node = simulation.node(1 + engine.below(simulation.plan().nodes()));
+        var node = simulation.node(1 + engine.nextInt(simulation.plan().nodes()));
         var done = new boolean[1];
-        simulation.ask(
+        simulation.sendRequest(
                 node,
                 "describe topic",
                 broker -> {
                     var leaders = simulation.leaders(broker.followed());
-                    simulation.answer(
+                    simulation.sendResponse(
                             node,
                             "topic description",
                             () -> {
                                 if (!done[0]) {
                                     done[0] = true;
-                                    described(leaders);
+                                    onTopicDescribed(leaders);
                                 }
                             });
                 });
-        engine.at(
+        engine.schedule(
                 400,
                 "describe topic timeout",
                 () -> {
                     if (!done[0]) {
                         done[0] = true;
-                        carryOut(core.onLeadersUnknown(Simulation.TOPIC, null, nowNs()));
+                        applyEffects(core.onLeadersUnknown(ClusterSimulation.TOPIC, null, nowNs()));
                     }
                 });
     }
 
     /// One that is older than what was heard already says nothing.
-    private void described(List<Simulation.Leader> described) {
+    private void onTopicDescribed(List<ClusterSimulation.Leader> described) {
         var leaders = new LinkedHashMap<TopicPartition, String>();
         for (int partition = 0; partition < described.size(); partition++) {
             var leader = described.get(partition);
@@ -316,12 +321,12 @@ final class SimProducer {
                 leaders.put(partitions.get(partition), "node" + leader.node());
             }
         }
-        var areAll = leaders.size() == partitions.size();
-        carryOut(core.onLeaders(Simulation.TOPIC, leaders, areAll, nowNs()));
+        var hasAllLeaders = leaders.size() == partitions.size();
+        applyEffects(core.onLeaders(ClusterSimulation.TOPIC, leaders, hasAllLeaders, nowNs()));
     }
 
     /// A node that refused named an epoch.
-    void refused(int partition, int epoch) {
+    void onRejected(int partition, int epoch) {
         epochs[partition] = Math.max(epochs[partition], epoch);
     }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.client.core.ReadCursor;
+import dev.weir.client.core.FetchPosition;
 import dev.weir.record.RecordBatches;
-import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.shell.LocalPartition;
 
 import java.nio.ByteBuffer;
@@ -23,41 +23,41 @@ final class SimReader {
     private static final int TIMEOUT_MS = 1_500;
 
     /// So long a node goes on to look for another copy of what is damaged.
-    private static final int PATIENCE_MS = 2_000;
+    private static final int REPAIR_TIMEOUT_MS = 2_000;
 
-    private final Simulation simulation;
-    private final Engine engine;
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
     private final int partition;
     private final int paceMs;
-    private final SplittableRandom aside;
+    private final SplittableRandom random;
     private final boolean readsFromFollowers;
-    private ReadCursor cursor = new ReadCursor();
+    private FetchPosition cursor = new FetchPosition();
     private int epochSeen = -1;
     private long latestSeen;
-    private int believed = 1;
-    private long question;
+    private int presumedLeader = 1;
+    private long requestId;
 
     /// What was deleted when the question was asked: nothing below may come.
     private long deletedEnd;
 
-    SimReader(Simulation simulation, int partition, int paceMs) {
+    SimReader(ClusterSimulation simulation, int partition, int paceMs) {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.partition = partition;
         this.paceMs = paceMs;
-        this.aside = engine.aside(100 + partition);
+        this.random = engine.independentRandom(100 + partition);
         // In some seeds; the others go on as they did before.
-        this.readsFromFollowers = engine.aside(4).nextInt(2) == 0;
-        fromStart();
+        this.readsFromFollowers = engine.independentRandom(4).nextInt(2) == 0;
+        seekToBeginning();
     }
 
-    private void fromStart() {
-        cursor = new ReadCursor();
-        cursor.onAnswer(0, -1, OptionalLong.of(0));
+    private void seekToBeginning() {
+        cursor = new FetchPosition();
+        cursor.onResponse(0, -1, OptionalLong.of(0));
     }
 
     void start() {
-        engine.at(engine.below(1_000), "reader", this::ask);
+        engine.schedule(engine.nextInt(1_000), "reader", this::sendRequest);
     }
 
     int partition() {
@@ -69,100 +69,99 @@ final class SimReader {
         return cursor.position().orElse(0);
     }
 
-    private void ask() {
-        long number = ++question;
+    private void sendRequest() {
+        long id = ++requestId;
         simulation.counters().clientOperations++;
-        if (engine.below(12) == 0) {
-            believed = 1 + engine.below(simulation.plan().nodes());
+        if (engine.nextInt(12) == 0) {
+            presumedLeader = 1 + engine.nextInt(simulation.plan().nodes());
         }
-        if (simulation.net().isFaulty() && engine.below(40) == 0) {
-            fromStart();
+        if (simulation.net().isFaulty() && engine.nextInt(40) == 0) {
+            seekToBeginning();
         }
-        var isLatest = engine.below(3) == 0;
-        var fromFollower = !isLatest && readsFromFollowers && aside.nextInt(3) == 0;
+        var isLatest = engine.nextInt(3) == 0;
+        var fromFollower = !isLatest && readsFromFollowers && random.nextInt(3) == 0;
         // A follower may not have heard of it yet.
         deletedEnd = fromFollower ? 0 : simulation.checker().deletedEnd(partition, epochSeen);
         var node =
                 simulation.node(
-                        fromFollower ? 1 + aside.nextInt(simulation.plan().nodes()) : believed);
-        simulation.ask(
+                        fromFollower
+                                ? 1 + random.nextInt(simulation.plan().nodes())
+                                : presumedLeader);
+        simulation.sendRequest(
                 node,
                 isLatest ? "list offsets" : "fetch",
                 broker ->
                         broker.storage()
                                 .local(simulation.partition(partition))
                                 .ifPresentOrElse(
-                                        local -> serve(node, local, isLatest, fromFollower, number),
-                                        () -> moveOn(node, number)));
-        engine.at(
+                                        local -> serve(node, local, isLatest, fromFollower, id),
+                                        () -> tryOtherNode(node, id)));
+        engine.schedule(
                 TIMEOUT_MS,
                 "reader timeout",
                 () -> {
-                    if (question == number) {
-                        believed = 1 + engine.below(simulation.plan().nodes());
-                        ask();
+                    if (requestId == id) {
+                        presumedLeader = 1 + engine.nextInt(simulation.plan().nodes());
+                        sendRequest();
                     }
                 });
     }
 
-    private void moveOn(SimNode node, long number) {
-        simulation.answer(node, "not here", () -> next(number, true));
+    private void tryOtherNode(SimNode node, long id) {
+        simulation.sendResponse(node, "not here", () -> next(id, true));
     }
 
-    private void next(long number, boolean isWrongNode) {
-        if (question != number) {
+    private void next(long id, boolean isWrongNode) {
+        if (requestId != id) {
             return;
         }
         if (isWrongNode) {
-            believed = simulation.anyLeader(partition, believed);
+            presumedLeader = simulation.anyLeader(partition, presumedLeader);
         }
-        question++;
+        requestId++;
         var pace = simulation.net().isFaulty() ? paceMs : 10;
-        engine.at(1 + engine.below(2 * pace), "reader", this::ask);
+        engine.schedule(1 + engine.nextInt(2 * pace), "reader", this::sendRequest);
     }
 
     private void serve(
-            SimNode node,
-            LocalPartition local,
-            boolean isLatest,
-            boolean fromFollower,
-            long number) {
-        if (engine.below(16) == 0) {
-            askFromTheFuture(node, local);
+            SimNode node, LocalPartition local, boolean isLatest, boolean fromFollower, long id) {
+        if (engine.nextInt(16) == 0) {
+            checkFutureEpochIsRejected(node, local);
         }
         var epoch = epochSeen < 0 ? OptionalInt.empty() : OptionalInt.of(epochSeen);
         if (isLatest) {
             local.listOffsets(
-                    new OffsetQuestion.Latest(),
+                    new OffsetQuery.Latest(),
                     epoch,
                     outcome ->
-                            simulation.answer(node, "latest", () -> latest(node, outcome, number)));
+                            simulation.sendResponse(
+                                    node, "latest", () -> onLatestOffset(node, outcome, id)));
         } else {
-            var waits = engine.below(2) == 0;
-            long askedMs = engine.nowMs();
+            var waits = engine.nextInt(2) == 0;
+            long sentMs = engine.nowMs();
             local.fetch(
-                    new FetchCommand(position(), 2_000, epoch, waits, fromFollower),
+                    new FetchParams(position(), 2_000, epoch, waits, fromFollower),
                     outcome -> {
                         if (outcome instanceof FetchOutcome.Data
                                 && local.status().leaderId() != node.id()) {
                             simulation.counters().followerReads++;
                         }
                         if (outcome instanceof FetchOutcome.Corrupt corrupt) {
-                            damaged(node, local, corrupt, askedMs);
+                            onCorruption(node, local, corrupt, sentMs);
                         }
-                        fetched(node, outcome, number);
+                        onFetchOutcome(node, outcome, id);
                     });
         }
     }
 
     /// Whoever knows a newer leader epoch is sent away.
-    private void askFromTheFuture(SimNode node, LocalPartition local) {
+    private void checkFutureEpochIsRejected(SimNode node, LocalPartition local) {
         var future = OptionalInt.of(local.status().leaderEpoch() + 1);
         local.listOffsets(
-                new OffsetQuestion.Latest(),
+                new OffsetQuery.Latest(),
                 future,
                 outcome -> {
-                    simulation.counters().staleEpochRefused++;
+                    simulation.counters().staleEpochRejections++;
                     if (outcome instanceof ListOffsetsOutcome.Found) {
                         simulation
                                 .checker()
@@ -171,14 +170,14 @@ final class SimReader {
                 });
     }
 
-    private void latest(SimNode node, ListOffsetsOutcome outcome, long number) {
-        if (question != number) {
+    private void onLatestOffset(SimNode node, ListOffsetsOutcome outcome, long id) {
+        if (requestId != id) {
             return;
         }
         if (outcome instanceof ListOffsetsOutcome.Found found) {
             simulation.counters().reads++;
-            notBelow(found.logStartOffset(), node);
-            if (found.highWatermark() < latestSeen && !hadOldDisk(node)) {
+            checkNotDeleted(found.logStartOffset(), node);
+            if (found.highWatermark() < latestSeen && !hadStaleDisk(node)) {
                 simulation
                         .checker()
                         .fail(
@@ -195,97 +194,98 @@ final class SimReader {
             latestSeen = Math.max(latestSeen, found.highWatermark());
             epochSeen = Math.max(epochSeen, found.leaderEpoch());
         }
-        next(number, outcome instanceof ListOffsetsOutcome.Refused);
+        next(id, outcome instanceof ListOffsetsOutcome.Rejected);
     }
 
     /// On the node: the bytes are copied and given back, then sent.
-    private void fetched(SimNode node, FetchOutcome outcome, long number) {
+    private void onFetchOutcome(SimNode node, FetchOutcome outcome, long id) {
         switch (outcome) {
             case FetchOutcome.Data(var slice, var highWatermark, _, var epoch) -> {
                 var source = slice.buffer();
                 var bytes = new byte[source.remaining()];
                 source.get(bytes);
                 slice.release();
-                simulation.answer(
-                        node, "data", () -> data(node, bytes, highWatermark, epoch, number));
+                simulation.sendResponse(
+                        node, "data", () -> onData(node, bytes, highWatermark, epoch, id));
             }
             case FetchOutcome.OffsetOutOfRange range ->
-                    simulation.answer(
+                    simulation.sendResponse(
                             node,
                             "out of range",
                             () -> {
-                                if (question == number) {
-                                    outOfRange(node, range);
-                                    next(number, false);
+                                if (requestId == id) {
+                                    onOutOfRange(node, range);
+                                    next(id, false);
                                 }
                             });
             case FetchOutcome.Failed _ ->
                     simulation.checker().fail("I", "node " + node.id() + " has a defect");
-            case FetchOutcome.Refused _,
+            case FetchOutcome.Rejected _,
                     FetchOutcome.Closed _,
                     FetchOutcome.LogDirOffline _,
                     FetchOutcome.Corrupt _ ->
-                    moveOn(node, number);
+                    tryOtherNode(node, id);
             case FetchOutcome.Overloaded _ ->
-                    simulation.answer(node, "overloaded", () -> next(number, false));
+                    simulation.sendResponse(node, "overloaded", () -> next(id, false));
         }
     }
 
     /// A reader hears of damage only where nobody else can help for a while.
-    private void damaged(
-            SimNode node, LocalPartition local, FetchOutcome.Corrupt corrupt, long askedMs) {
+    private void onCorruption(
+            SimNode node, LocalPartition local, FetchOutcome.Corrupt corrupt, long sentMs) {
         var isAlone = local.status().isr().equals(List.of(node.id()));
-        if (!isAlone && engine.nowMs() - askedMs < PATIENCE_MS) {
+        if (!isAlone && engine.nowMs() - sentMs < REPAIR_TIMEOUT_MS) {
             simulation.checker().fail("M", "node " + node.id() + " answers " + corrupt);
         }
     }
 
-    private void notBelow(long shown, SimNode node) {
-        if (shown < deletedEnd && !hadOldDisk(node)) {
-            var what =
-                    "node " + node.id() + " shows offset " + shown + " of partition " + partition;
-            simulation.checker().fail("J", what + ", deleted to " + deletedEnd);
+    private void checkNotDeleted(long offset, SimNode node) {
+        if (offset < deletedEnd && !hadStaleDisk(node)) {
+            var message =
+                    "node " + node.id() + " shows offset " + offset + " of partition " + partition;
+            simulation.checker().fail("J", message + ", deleted to " + deletedEnd);
         }
     }
 
-    private boolean hadOldDisk(SimNode node) {
-        return simulation.checker().hadOldDisk(partition, node);
+    private boolean hadStaleDisk(SimNode node) {
+        return simulation.checker().hadStaleDisk(partition, node);
     }
 
     /// What it wanted was removed: it goes on where the log begins.
-    private void outOfRange(SimNode node, FetchOutcome.OffsetOutOfRange range) {
-        if (range.logStartOffset() <= position() && !hadOldDisk(node)) {
+    private void onOutOfRange(SimNode node, FetchOutcome.OffsetOutOfRange range) {
+        if (range.logStartOffset() <= position() && !hadStaleDisk(node)) {
             simulation.checker().fail("D", "node " + node.id() + " answers " + range);
         }
         // Who led before has not heard that it is gone.
         epochSeen = Math.max(epochSeen, range.leaderEpoch());
-        cursor = new ReadCursor();
-        cursor.onAnswer(0, -1, OptionalLong.of(range.logStartOffset()));
+        cursor = new FetchPosition();
+        cursor.onResponse(0, -1, OptionalLong.of(range.logStartOffset()));
     }
 
-    private void data(SimNode node, byte[] bytes, long highWatermark, int epoch, long number) {
-        if (question != number) {
+    private void onData(SimNode node, byte[] bytes, long highWatermark, int epoch, long id) {
+        if (requestId != id) {
             return;
         }
         simulation.counters().reads++;
         if (bytes.length > 0) {
-            notBelow(position(), node);
+            checkNotDeleted(position(), node);
         }
         epochSeen = Math.max(epochSeen, epoch);
-        cursor.onAnswer(highWatermark, epoch, OptionalLong.empty());
-        if (simulation.rot().isOn()) {
-            ReplicaShadow.requireSound(ByteBuffer.wrap(bytes), "a reader hears of node", node.id());
+        cursor.onResponse(highWatermark, epoch, OptionalLong.empty());
+        if (simulation.corruptionInjector().isEnabled()) {
+            ShadowReplicaLog.requireValid(
+                    ByteBuffer.wrap(bytes), "a reader hears of node", node.id());
         }
         for (var batch : RecordBatches.in(ByteBuffer.wrap(bytes))) {
-            simulation.checker().read(partition, node, batch);
+            simulation.checker().onRead(partition, node, batch);
             if (batch.nextOffset() > highWatermark) {
                 simulation.checker().fail("D", "read beyond the high watermark " + highWatermark);
             }
-            if (cursor.onBatch(batch) == ReadCursor.Verdict.CORRUPT) {
+            if (cursor.onBatch(batch) == FetchPosition.BatchAction.CORRUPT) {
                 simulation.checker().fail("I", "a corrupt batch was read from " + node.id());
             }
-            cursor.passed(batch.nextOffset());
+            cursor.advanceTo(batch.nextOffset());
         }
-        next(number, false);
+        next(id, false);
     }
 }

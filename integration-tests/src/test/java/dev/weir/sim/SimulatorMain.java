@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /// Runs seeds from a command line: one with its trace, `SEED`, or many, `FROM COUNT [THREADS]`; of
-/// another [Scenario] after its name, as in `groups SEED`.
+/// another [SimulationScenario] after its name, as in `groups SEED`.
 public final class SimulatorMain {
 
     private SimulatorMain() {}
@@ -17,15 +17,15 @@ public final class SimulatorMain {
     /// @return whether every invariant held
     static boolean run(String[] args) {
         Consumer<String> out = System.out::println;
-        for (var scenario : Scenario.values()) {
+        for (var scenario : SimulationScenario.values()) {
             if (args[0].equals(scenario.argument())) {
                 return run(scenario, Arrays.copyOfRange(args, 1, args.length), out);
             }
         }
-        return run(Scenario.CLUSTER, args, out);
+        return run(SimulationScenario.CLUSTER, args, out);
     }
 
-    private static boolean run(Scenario scenario, String[] args, Consumer<String> out) {
+    private static boolean run(SimulationScenario scenario, String[] args, Consumer<String> out) {
         long from = Long.parseLong(args[0]);
         if (args.length == 1) {
             return runOne(scenario, from, out);
@@ -34,17 +34,17 @@ public final class SimulatorMain {
                 args.length > 2
                         ? Integer.parseInt(args[2])
                         : Runtime.getRuntime().availableProcessors();
-        var summary = Seeds.run(scenario, from, Long.parseLong(args[1]), threads, false, out);
-        summary.complaints().forEach(out);
-        return summary.complaints().isEmpty();
+        var summary = SeedRunner.run(scenario, from, Long.parseLong(args[1]), threads, false, out);
+        summary.failures().forEach(out);
+        return summary.failures().isEmpty();
     }
 
-    private static boolean runOne(Scenario scenario, long seed, Consumer<String> out) {
-        Quiet.logs();
+    private static boolean runOne(SimulationScenario scenario, long seed, Consumer<String> out) {
+        SimulatorLogging.disable();
         var outcome = scenario.run(seed, true);
         outcome.trace().forEach(out);
         out.accept(outcome.plan());
-        out.accept(outcome.tally().toString());
+        out.accept(outcome.counters().toString());
         out.accept("hash " + outcome.hash() + ", " + outcome.events() + " events");
         var violation = outcome.violation();
         if (violation != null) {

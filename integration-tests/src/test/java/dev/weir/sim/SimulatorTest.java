@@ -14,46 +14,46 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 
-/// Seeds of each [Scenario]. One seed again: `./weir-sim [groups|forwarding] SEED`; more of them:
-/// `-Dsim.seeds=20000`, others: `-Dsim.from=100000`.
+/// Seeds of each [SimulationScenario]. One seed again: `./weir-sim [groups|forwarding] SEED`; more
+/// of them: `-Dsim.seeds=20000`, others: `-Dsim.from=100000`.
 class SimulatorTest {
 
     private static final int THREADS = Runtime.getRuntime().availableProcessors();
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void everyInvariantHoldsInEverySeed() {
-        holdsInEverySeed(Scenario.CLUSTER, 200);
+    void clusterInvariantsHoldInEverySeed() {
+        assertInvariantsHold(SimulationScenario.CLUSTER, 200);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void everyInvariantOfGroupsHoldsInEverySeed() {
-        holdsInEverySeed(Scenario.GROUPS, 200);
+    void groupInvariantsHoldInEverySeed() {
+        assertInvariantsHold(SimulationScenario.GROUPS, 200);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void everyInvariantOfClassicGroupsHoldsInEverySeed() {
-        holdsInEverySeed(Scenario.CLASSIC, 200);
+    void classicGroupInvariantsHoldInEverySeed() {
+        assertInvariantsHold(SimulationScenario.CLASSIC, 200);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void whatIsForwardedKeepsItsOrderInEverySeed() {
-        holdsInEverySeed(Scenario.FORWARDING, 200);
+    void forwardingPreservesOrderInEverySeed() {
+        assertInvariantsHold(SimulationScenario.FORWARDING, 200);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void theLeaderIsFoundOrGivenUpInTimeInEverySeed() {
-        holdsInEverySeed(Scenario.SEARCHES, 100);
+    void leaderSearchSucceedsOrTimesOutInEverySeed() {
+        assertInvariantsHold(SimulationScenario.SEARCHES, 100);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void restoredAndClonedVotersLoseNothingInEverySeed() {
-        holdsInEverySeed(Scenario.VOTERS, 100);
+        assertInvariantsHold(SimulationScenario.VOTERS, 100);
     }
 
     /// In 2034 a discarded voter had recovered in a later term than the kept history has. In the
@@ -61,7 +61,7 @@ class SimulatorTest {
     @ParameterizedTest
     @ValueSource(longs = {2034, 13018, 13246})
     void voterSeedsThatFoundBugsHold(long seed) {
-        assertThat(Scenario.VOTERS.run(seed, false).violation()).isNull();
+        assertThat(SimulationScenario.VOTERS.run(seed, false).violation()).isNull();
     }
 
     /// Each of these combines corruption with a truncation, a restart or deleted records, except
@@ -69,7 +69,7 @@ class SimulatorTest {
     @ParameterizedTest
     @ValueSource(longs = {2009, 7711, 9340, 11084, 13247, 14192, 16051})
     void clusterSeedsThatFoundBugsHold(long seed) {
-        assertThat(Scenario.CLUSTER.run(seed, false).violation()).isNull();
+        assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
     }
 
     /// Continues after the seeds of the tests above.
@@ -77,26 +77,26 @@ class SimulatorTest {
     @CsvSource({"CLUSTER, 201, 800", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void invariantsHoldInFurtherSeeds(Scenario scenario, long from, long count) {
-        holdsInEverySeed(scenario, from, count);
+    void invariantsHoldInFurtherSeeds(SimulationScenario scenario, long from, long count) {
+        assertInvariantsHold(scenario, from, count);
     }
 
-    private static void holdsInEverySeed(Scenario scenario, long usualCount) {
-        holdsInEverySeed(
-                scenario, Long.getLong("sim.from", 1), Long.getLong("sim.seeds", usualCount));
+    private static void assertInvariantsHold(SimulationScenario scenario, long defaultCount) {
+        assertInvariantsHold(
+                scenario, Long.getLong("sim.from", 1), Long.getLong("sim.seeds", defaultCount));
     }
 
-    private static void holdsInEverySeed(Scenario scenario, long from, long count) {
-        var summary = Seeds.run(scenario, from, count, THREADS, false, System.out::println);
+    private static void assertInvariantsHold(SimulationScenario scenario, long from, long count) {
+        var summary = SeedRunner.run(scenario, from, count, THREADS, false, System.out::println);
 
-        assertThat(summary.complaints()).isEmpty();
+        assertThat(summary.failures()).isEmpty();
         assertThat(summary.seeds()).isEqualTo(count);
     }
 
     @ParameterizedTest
     @EnumSource
-    void theSameSeedGoesTheSameWay(Scenario scenario) {
-        Quiet.logs();
+    void sameSeedIsDeterministic(SimulationScenario scenario) {
+        SimulatorLogging.disable();
         var first = new ArrayList<Long>();
         var second = new ArrayList<Long>();
         for (long seed = 1; seed <= 10; seed++) {

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Counts the events in a run of [VoterSimulation].
-final class VoterCounters extends Tally {
+final class VoterCounters extends SimulationCounters {
 
     long elections;
     long commits;
@@ -18,17 +18,17 @@ final class VoterCounters extends Tally {
     long discards;
 
     @Override
-    List<String> missing() {
+    List<String> missingEvents() {
         var missing = new ArrayList<String>();
-        demand(missing, "election", elections);
-        demand(missing, "commit", commits);
-        demand(missing, "restored disk", restores);
-        demand(missing, "restored disk that no voter can recognize", undetectableRestores);
-        demand(missing, "stale disk that was recognized", staleDisksFound);
-        demand(missing, "recovery of a stale voter", recoveries);
-        demand(missing, "clone", clones);
-        demand(missing, "divergence", divergences);
-        demand(missing, "discarded history", discards);
+        requireNonZero(missing, "election", elections);
+        requireNonZero(missing, "commit", commits);
+        requireNonZero(missing, "restored disk", restores);
+        requireNonZero(missing, "restored disk that no voter can recognize", undetectableRestores);
+        requireNonZero(missing, "stale disk that was recognized", staleDisksFound);
+        requireNonZero(missing, "recovery of a stale voter", recoveries);
+        requireNonZero(missing, "clone", clones);
+        requireNonZero(missing, "divergence", divergences);
+        requireNonZero(missing, "discarded history", discards);
         return missing;
     }
 }

@@ -36,9 +36,9 @@ final class VoterSimulation {
     /// One voter's host.
     private static final class Host {
         final String name;
-        final List<RaftDisk> backups = new ArrayList<>();
-        RaftDisk disk = new RaftDisk();
-        @Nullable RaftVoter process;
+        final List<SimRaftStorage> backups = new ArrayList<>();
+        SimRaftStorage disk = new SimRaftStorage();
+        @Nullable SimRaftVoter process;
         long isolatedUntilMs;
         long pausedUntilMs;
         boolean wasRestored;
@@ -51,12 +51,12 @@ final class VoterSimulation {
         }
     }
 
-    private final Engine engine;
-    private final VoterCounters tally = new VoterCounters();
+    private final SimulationEngine engine;
+    private final VoterCounters counters = new VoterCounters();
     private final SortedMap<String, Host> hosts = new TreeMap<>();
     private final SortedMap<String, String> addresses = new TreeMap<>();
-    private final Map<String, Long> cutUntilMs = new HashMap<>();
-    private final List<RaftDisk.Entry> committed = new ArrayList<>();
+    private final Map<String, Long> partitionedUntilMs = new HashMap<>();
+    private final List<SimRaftStorage.Entry> committed = new ArrayList<>();
     private final Map<String, String> votes = new HashMap<>();
     private final Set<Long> ledTerms = new HashSet<>();
     private final boolean mayFork;
@@ -65,19 +65,19 @@ final class VoterSimulation {
     private final boolean favorsRollbacks;
 
     private final int leaderTimeoutMs;
-    private @Nullable RaftVoter clone;
+    private @Nullable SimRaftVoter clone;
     private boolean isWriting = true;
     private int lastEntryId;
 
     /// Runs a seed to its end, or to the first violation.
-    static Outcome run(long seed, boolean isTracing) {
+    static SimulationResult run(long seed, boolean isTracing) {
         return new VoterSimulation(seed, isTracing).run(seed);
     }
 
     private VoterSimulation(long seed, boolean isTracing) {
-        engine = new Engine(seed, isTracing);
+        engine = new SimulationEngine(seed, isTracing);
         favorsRollbacks = seed % 4 == 3;
-        mayFork = engine.below(3) == 0 || favorsRollbacks;
+        mayFork = engine.nextInt(3) == 0 || favorsRollbacks;
         leaderTimeoutMs = engine.pick(800, 5_000);
         for (int id = engine.pick(3, 3, 5); id > 0; id--) {
             hosts.put("n" + id, new Host("n" + id));
@@ -85,31 +85,31 @@ final class VoterSimulation {
         }
     }
 
-    private Outcome run(long seed) {
-        Violation violation = null;
+    private SimulationResult run(long seed) {
+        InvariantViolation violation = null;
         try {
             hosts.values().forEach(this::start);
-            engine.at(500, "fault", this::fault);
+            engine.schedule(500, "fault", this::injectRandomFault);
             runFor(FAULTS_END_MS + SETTLE_MS);
             chooseHistory();
             isWriting = false;
             runFor(SETTLE_MS);
             checkAgreement();
-        } catch (Violation e) {
+        } catch (InvariantViolation e) {
             violation = e;
         } catch (RuntimeException | Error e) {
-            violation = new Violation("BROKEN", e.toString(), e);
+            violation = new InvariantViolation("BROKEN", e.toString(), e);
         }
         var trace = new ArrayList<String>();
         engine.traceTail().forEach(trace::add);
         var plan = hosts.size() + " voters" + (mayFork ? ", any backup" : "");
-        return new Outcome(
+        return new SimulationResult(
                 seed,
                 violation,
                 engine.nowMs(),
                 engine.events(),
                 engine.hash(),
-                tally,
+                counters,
                 plan,
                 trace);
     }
@@ -121,20 +121,20 @@ final class VoterSimulation {
         }
     }
 
-    private void fault() {
+    private void injectRandomFault() {
         if (engine.nowMs() > FAULTS_END_MS) {
             return;
         }
-        engine.at(engine.below(1_200), "fault", this::fault);
+        engine.schedule(engine.nextInt(1_200), "fault", this::injectRandomFault);
         var host = anyHost();
         int forMs = engine.pick(50, 700, 2_000, 4_000);
-        if (favorsRollbacks && engine.below(2) == 0) {
+        if (favorsRollbacks && engine.nextInt(2) == 0) {
             rollBackWhileAbsent(host, anyHost());
             return;
         }
-        switch (engine.below(9)) {
+        switch (engine.nextInt(9)) {
             case 0 -> host.isolatedUntilMs = engine.nowMs() + forMs;
-            case 1 -> cut(host.name, anyHost().name, forMs);
+            case 1 -> partitionLink(host.name, anyHost().name, forMs);
             case 2 -> host.pausedUntilMs = engine.nowMs() + forMs;
             case 3, 4 -> {
                 host.backups.add(host.disk.copy());
@@ -147,13 +147,13 @@ final class VoterSimulation {
     }
 
     private Host anyHost() {
-        return List.copyOf(hosts.values()).get(engine.below(hosts.size()));
+        return List.copyOf(hosts.values()).get(engine.nextInt(hosts.size()));
     }
 
     private void start(Host host) {
         if (host.process == null) {
             engine.trace(host.name + " starts");
-            host.process = new RaftVoter(this, host.name, host.disk);
+            host.process = new SimRaftVoter(this, host.name, host.disk);
         }
     }
 
@@ -163,16 +163,16 @@ final class VoterSimulation {
             host.process.stop();
             host.process = null;
         }
-        engine.at(ms, "start", () -> start(host));
+        engine.schedule(ms, "start", () -> start(host));
     }
 
     private void startClone(Host host) {
         if (clone != null) {
             clone.stop();
         }
-        tally.clones++;
+        counters.clones++;
         engine.trace("a clone of " + host.name + " starts");
-        clone = new RaftVoter(this, host.name, host.disk.copy());
+        clone = new SimRaftVoter(this, host.name, host.disk.copy());
     }
 
     /// One voter is absent while the others go on. Then a voter loses what it did in that time, and
@@ -183,52 +183,54 @@ final class VoterSimulation {
             stopFor(host, 50);
         }
         int absentMs = engine.pick(1_000, 2_500);
-        engine.at(500, "absent", () -> absent.pausedUntilMs = engine.nowMs() + absentMs);
-        engine.at(
+        engine.schedule(500, "absent", () -> absent.pausedUntilMs = engine.nowMs() + absentMs);
+        engine.schedule(
                 500 + absentMs,
                 "roll back",
                 () -> {
                     restore(host, backup);
                     for (var other : hosts.values()) {
-                        if (!other.equals(host) && !other.equals(absent) && engine.below(4) > 0) {
-                            var cutOff =
-                                    engine.below(2) == 0 ? List.of(host, absent) : List.of(absent);
-                            cutOff.forEach(one -> cut(one.name, other.name, 3_000));
+                        if (!other.equals(host) && !other.equals(absent) && engine.nextInt(4) > 0) {
+                            var isolated =
+                                    engine.nextInt(2) == 0
+                                            ? List.of(host, absent)
+                                            : List.of(absent);
+                            isolated.forEach(one -> partitionLink(one.name, other.name, 3_000));
                         }
                     }
                 });
     }
 
-    private void cut(String one, String other, int forMs) {
-        cutUntilMs.put(link(one, other), engine.nowMs() + forMs);
+    private void partitionLink(String one, String other, int forMs) {
+        partitionedUntilMs.put(link(one, other), engine.nowMs() + forMs);
     }
 
     private void restore(Host host) {
         if (!host.backups.isEmpty()) {
-            restore(host, host.backups.get(engine.below(host.backups.size())));
+            restore(host, host.backups.get(engine.nextInt(host.backups.size())));
         }
     }
 
-    private void restore(Host host, RaftDisk backup) {
+    private void restore(Host host, SimRaftStorage backup) {
         boolean isRecognizable = isRecognizable(host, backup);
         long behind = hosts.values().stream().filter(other -> other.isBehindBackup).count();
         if (!mayFork && (!isRecognizable || behind >= hosts.size() - majority())) {
             return;
         }
-        tally.restores++;
-        tally.undetectableRestores += isRecognizable ? 0 : 1;
+        counters.restores++;
+        counters.undetectableRestores += isRecognizable ? 0 : 1;
         stopFor(host, engine.pick(100, 300, 1_500));
         engine.trace(host.name + " is restored to " + backup.last() + ", term " + backup.term);
         host.disk = backup.copy();
         host.wasRestored = true;
         host.isBehindBackup = true;
-        if (engine.below(4) == 0) {
+        if (engine.nextInt(4) == 0) {
             stopFor(anyHost(), engine.pick(2_000, 4_000));
         }
-        engine.at(500, "recovered?", () -> awaitRecovery(host));
+        engine.schedule(500, "recovered?", () -> awaitRecovery(host));
     }
 
-    private boolean isRecognizable(Host host, RaftDisk backup) {
+    private boolean isRecognizable(Host host, SimRaftStorage backup) {
         return hosts.values().stream()
                 .filter(other -> !other.equals(host))
                 .map(other -> other.disk.state.peerStarts().get(host.name))
@@ -242,7 +244,7 @@ final class VoterSimulation {
                         .allMatch(process.admission::isSettledWith)) {
             host.isBehindBackup = false;
         } else {
-            engine.at(200, "recovered?", () -> awaitRecovery(host));
+            engine.schedule(200, "recovered?", () -> awaitRecovery(host));
         }
     }
 
@@ -254,21 +256,22 @@ final class VoterSimulation {
                 boolean reports = process(host.name).admission.divergence(other.name).isPresent();
                 isReported |= reports;
                 if (!reports && host.disk.contradicts(other.disk) && isInContact(host, other)) {
-                    throw new Violation("SILENT", host.name + " differs from " + other.name);
+                    throw new InvariantViolation(
+                            "SILENT", host.name + " differs from " + other.name);
                 }
             }
         }
         if (!isReported) {
             return;
         }
-        tally.discards++;
+        counters.discards++;
         var kept = anyHost();
         engine.trace("the history of " + kept.name + " is kept");
         for (var host : hosts.values()) {
-            stopFor(host, 100 + engine.below(2_000));
+            stopFor(host, 100 + engine.nextInt(2_000));
             if (!host.equals(kept)) {
                 var state = host.disk.state.withoutLog();
-                host.disk = new RaftDisk();
+                host.disk = new SimRaftStorage();
                 host.disk.state = state;
                 host.wasRestored = true;
             }
@@ -288,18 +291,18 @@ final class VoterSimulation {
                     || !disk.state.divergences().isEmpty()
                     || !disk.log.equals(first.log)
                     || disk.commitIndex != disk.log.size() - 1) {
-                throw new Violation(
+                throw new InvariantViolation(
                         "STUCK", host.name + " is at " + disk.last() + " with " + disk.state);
             }
         }
     }
 
-    Engine engine() {
+    SimulationEngine engine() {
         return engine;
     }
 
-    VoterCounters tally() {
-        return tally;
+    VoterCounters counters() {
+        return counters;
     }
 
     SortedMap<String, String> addresses() {
@@ -328,7 +331,7 @@ final class VoterSimulation {
     }
 
     /// Returns the process at a voter's address, which must be running.
-    RaftVoter process(String name) {
+    SimRaftVoter process(String name) {
         return Objects.requireNonNull(host(name).process);
     }
 
@@ -340,27 +343,28 @@ final class VoterSimulation {
         return one.compareTo(other) < 0 ? one + other : other + one;
     }
 
-    private boolean isConnected(RaftVoter process) {
+    private boolean isConnected(SimRaftVoter process) {
         return process.isUp()
                 && (process.equals(clone)
                         || (host(process.name).isolatedUntilMs <= engine.nowMs()
                                 && !isPaused(process.name)));
     }
 
-    private boolean isLinked(RaftVoter one, RaftVoter other) {
+    private boolean isLinked(SimRaftVoter one, SimRaftVoter other) {
         return isConnected(one)
                 && isConnected(other)
-                && cutUntilMs.getOrDefault(link(one.name, other.name), 0L) <= engine.nowMs();
+                && partitionedUntilMs.getOrDefault(link(one.name, other.name), 0L)
+                        <= engine.nowMs();
     }
 
     /// Returns whether a process can reach the one at a voter's address.
-    boolean reaches(RaftVoter from, String name) {
+    boolean reaches(SimRaftVoter from, String name) {
         var target = host(name).process;
         return target != null && isLinked(from, target);
     }
 
     /// Sends a request to the process at a voter's address.
-    void send(RaftVoter from, String name, Consumer<RaftVoter> request) {
+    void send(SimRaftVoter from, String name, Consumer<SimRaftVoter> request) {
         var target = host(name).process;
         if (target != null) {
             reply(from, target, () -> request.accept(target));
@@ -368,9 +372,9 @@ final class VoterSimulation {
     }
 
     /// Delivers a message over an existing connection, unless that breaks first.
-    void reply(RaftVoter from, RaftVoter to, Runnable message) {
-        engine.at(
-                1 + engine.below(30),
+    void reply(SimRaftVoter from, SimRaftVoter to, Runnable message) {
+        engine.schedule(
+                1 + engine.nextInt(30),
                 "message",
                 () -> {
                     if (isLinked(from, to)) {
@@ -379,82 +383,85 @@ final class VoterSimulation {
                 });
     }
 
-    void onStale(RaftVoter voter) {
+    void onStale(SimRaftVoter voter) {
         engine.trace(voter.name + " is stale");
         if (voter.equals(clone)) {
             return;
         }
-        tally.staleDisksFound++;
+        counters.staleDisksFound++;
         if (!host(voter.name).wasRestored) {
-            throw new Violation("FALSE", voter.name + " was found stale");
+            throw new InvariantViolation("FALSE", voter.name + " was found stale");
         }
     }
 
-    void onDivergence(RaftVoter voter, String peer) {
-        tally.divergences++;
+    void onDivergence(SimRaftVoter voter, String peer) {
+        counters.divergences++;
         if (!mayFork) {
-            throw new Violation("FALSE", voter.name + " was found to differ from " + peer);
+            throw new InvariantViolation("FALSE", voter.name + " was found to differ from " + peer);
         }
     }
 
-    void onVote(RaftVoter voter, RaftVoter candidate) {
+    void onVote(SimRaftVoter voter, SimRaftVoter candidate) {
         engine.trace(voter.name + " votes for " + candidate.name + " in term " + voter.disk.term);
         if (mayFork || voter.equals(candidate)) {
             return;
         }
-        if (engine.nowMs() < FAULTS_END_MS && engine.below(4) == 0) {
+        if (engine.nowMs() < FAULTS_END_MS && engine.nextInt(4) == 0) {
             // The vote is lost with the disk, and another candidate may ask in the same term.
-            engine.at(0, "forget vote", () -> restore(host(voter.name)));
+            engine.schedule(0, "forget vote", () -> restore(host(voter.name)));
             hosts.keySet().stream()
                     .filter(other -> !other.equals(voter.name))
-                    .forEach(other -> cut(other, candidate.name, 2_000));
+                    .forEach(other -> partitionLink(other, candidate.name, 2_000));
         }
         var earlier = votes.put(voter.name + " " + voter.disk.term, candidate.name);
         // Of five voters, the candidate may be the one that a stale voter did not hear.
         if (hosts.size() == 3 && earlier != null && !earlier.equals(candidate.name)) {
-            throw new Violation("VOTE", voter.name + " voted twice in term " + voter.disk.term);
+            throw new InvariantViolation(
+                    "VOTE", voter.name + " voted twice in term " + voter.disk.term);
         }
     }
 
-    void onElected(RaftVoter leader) {
-        tally.elections++;
+    void onElected(SimRaftVoter leader) {
+        counters.elections++;
         engine.trace(leader.name + " leads term " + leader.disk.term + " " + leader.disk.last());
         if (leader.equals(clone)) {
-            throw new Violation("CLONE", "a clone of " + leader.name + " was elected");
+            throw new InvariantViolation("CLONE", "a clone of " + leader.name + " was elected");
         }
         if (!mayFork && !ledTerms.add(leader.disk.term)) {
-            throw new Violation("VOTE", "term " + leader.disk.term + " has a second leader");
+            throw new InvariantViolation(
+                    "VOTE", "term " + leader.disk.term + " has a second leader");
         }
         if (!mayFork && !committed.isEmpty() && committed.getLast().term() <= leader.disk.term) {
             if (!leader.disk.log.contains(committed.getLast())) {
-                throw new Violation("LOST", leader.name + " lacks " + committed.getLast());
+                throw new InvariantViolation("LOST", leader.name + " lacks " + committed.getLast());
             }
         }
     }
 
-    void onCommitted(RaftVoter leader) {
-        tally.commits++;
+    void onCommitted(SimRaftVoter leader) {
+        counters.commits++;
         if (mayFork) {
             return;
         }
         var log = leader.disk.log.subList(0, leader.disk.commitIndex + 1);
         int common = Math.min(log.size(), committed.size());
         if (common > 0 && !log.get(common - 1).equals(committed.get(common - 1))) {
-            throw new Violation(
+            throw new InvariantViolation(
                     "LOST", leader.name + " committed index " + (common - 1) + " again");
         }
         committed.addAll(log.subList(common, log.size()));
     }
 
-    void onTruncation(RaftVoter follower, int fromIndex) {
+    void onTruncation(SimRaftVoter follower, int fromIndex) {
         if (fromIndex <= follower.disk.commitIndex) {
-            throw new Violation("MIXED", follower.name + " drops committed index " + fromIndex);
+            throw new InvariantViolation(
+                    "MIXED", follower.name + " drops committed index " + fromIndex);
         }
     }
 
-    void onAppended(RaftVoter follower, List<RaftDisk.Entry> leaderLog) {
+    void onAppended(SimRaftVoter follower, List<SimRaftStorage.Entry> leaderLog) {
         if (!follower.disk.log.subList(0, leaderLog.size()).equals(leaderLog)) {
-            throw new Violation("MIXED", follower.name + " has entries of two histories");
+            throw new InvariantViolation("MIXED", follower.name + " has entries of two histories");
         }
     }
 }

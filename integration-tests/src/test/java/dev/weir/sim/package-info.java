@@ -5,11 +5,12 @@
 ///
 /// What is decided over such a cluster has models of its own: consumer groups
 /// ([dev.weir.sim.GroupSimulation]), what a node forwards for its producers
-/// ([dev.weir.sim.ForwardSimulation]), and how it finds a leader ([dev.weir.sim.SearchSimulation]).
+/// ([dev.weir.sim.ForwardingSimulation]), and how it finds a leader
+/// ([dev.weir.sim.LeaderSearchSimulation]).
 ///
-/// [dev.weir.sim.Simulation] is one run of one seed and owns all of its state; same seed, same run.
-/// [dev.weir.sim.Checker] judges after every event. Nothing here may read a clock, start a thread
-/// inside a run, or draw a random number that does not come from the seed.
+/// [dev.weir.sim.ClusterSimulation] is one run of one seed and owns all of its state; same seed,
+/// same run. [dev.weir.sim.ClusterInvariantChecker] judges after every event. Nothing here may read
+/// a clock, start a thread inside a run, or draw a random number that does not come from the seed.
 @NullMarked
 package dev.weir.sim;
 

@@ -22,19 +22,21 @@ import java.util.concurrent.Callable;
 class MessageClassesTest {
 
     @Test
-    void everyRequestThatIsServedIsWrittenAndReadWithTheClassesOfThisJar() throws Exception {
+    void everySupportedMessageRoundTripsWithoutKafkaClientsJar() throws Exception {
         try (var loader =
-                new URLClassLoader(withoutKafkasJar(), ClassLoader.getPlatformClassLoader())) {
-            var trip = loader.loadClass(Trip.class.getName()).getDeclaredConstructor();
-            trip.setAccessible(true);
-            var count = (int) ((Callable<?>) trip.newInstance()).call();
+                new URLClassLoader(
+                        classpathWithoutKafkaClients(), ClassLoader.getPlatformClassLoader())) {
+            var roundTripConstructor =
+                    loader.loadClass(RoundTrip.class.getName()).getDeclaredConstructor();
+            roundTripConstructor.setAccessible(true);
+            var count = (int) ((Callable<?>) roundTripConstructor.newInstance()).call();
 
             assertThat(count).isGreaterThan(300);
-            assertThat(trip.getDeclaringClass()).isNotEqualTo(Trip.class);
+            assertThat(roundTripConstructor.getDeclaringClass()).isNotEqualTo(RoundTrip.class);
         }
     }
 
-    private static URL[] withoutKafkasJar() throws MalformedURLException {
+    private static URL[] classpathWithoutKafkaClients() throws MalformedURLException {
         var urls = new ArrayList<URL>();
         for (var entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
             if (!entry.contains("kafka-clients")) {
@@ -45,7 +47,7 @@ class MessageClassesTest {
     }
 
     /// Writes and reads an empty request and answer of every kind in every version.
-    static final class Trip implements Callable<Integer> {
+    static final class RoundTrip implements Callable<Integer> {
 
         private int count;
 
@@ -55,18 +57,18 @@ class MessageClassesTest {
             for (var error : Errors.values()) {
                 count += error.message().length() > 0 ? 1 : 0;
             }
-            for (var api : Api.values()) {
-                for (int version = api.lowest(); version <= api.highest(); version++) {
-                    pass(api, "Request", (short) version);
-                    pass(api, "Response", (short) version);
+            for (var api : KafkaApi.values()) {
+                for (int version = api.minVersion(); version <= api.maxVersion(); version++) {
+                    roundTrip(api, "Request", (short) version);
+                    roundTrip(api, "Response", (short) version);
                 }
             }
             return count;
         }
 
-        private void pass(Api api, String which, short version)
+        private void roundTrip(KafkaApi api, String suffix, short version)
                 throws ReflectiveOperationException {
-            var type = Class.forName(MessageNames.of(api, which)).getDeclaredConstructor();
+            var type = Class.forName(MessageClassNames.of(api, suffix)).getDeclaredConstructor();
             var written = (Message) type.newInstance();
             var read = (Message) type.newInstance();
             var cache = new ObjectSerializationCache();

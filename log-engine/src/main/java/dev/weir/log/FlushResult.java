@@ -17,7 +17,7 @@ public sealed interface FlushResult {
     ///
     /// @param cause a [LogException.DiskFullException] or
     ///   [LogException.ResourcesExhaustedException]
-    record Refused(LogException cause) implements FlushResult {}
+    record Rejected(LogException cause) implements FlushResult {}
 
     /// The log failed for good, and with it its directory.
     ///

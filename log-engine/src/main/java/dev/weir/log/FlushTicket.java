@@ -14,6 +14,6 @@ public interface FlushTicket extends Runnable {
     /// Bytes of batches that were not durable when it began.
     long unflushedBytes();
 
-    /// Whether it is one that [LogDirectory#flushTogether] makes cheaper: the first of a new log.
-    boolean gainsByOthers();
+    /// Whether it is one that [LogDirectory#groupFlush] makes cheaper: the first of a new log.
+    boolean canGroupFlush();
 }

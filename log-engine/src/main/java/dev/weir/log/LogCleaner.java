@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-import dev.weir.log.compaction.CompactionFile;
-import dev.weir.log.compaction.CompactionRun;
+import dev.weir.log.compaction.CompactionCheckpoint;
+import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.log.segment.Segment;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ import java.util.function.IntConsumer;
 /// whether retention or a request to delete records moved that offset. No segment is deleted while
 /// a compaction is running.
 ///
-/// **Threading:** the log's writer. A [CompactionRun] runs concurrently on another thread.
+/// **Threading:** the log's writer. A [CompactionTask] runs concurrently on another thread.
 final class LogCleaner {
 
     /// Limits the work of one call, because removing a segment renames two files.
@@ -39,13 +39,13 @@ final class LogCleaner {
     private final LogStartState start;
     private final LogLifecycle lifecycle;
     private final PartitionFiles files;
-    private final CompactionFile compactionFile;
+    private final CompactionCheckpoint compactionFile;
 
     /// Wall time of the first retention check with a trusted clock, or 0. No segment without
     /// timestamps counts as older, because the log may have been opened while the clock was behind.
     private long firstRetentionCheckMs;
 
-    private @Nullable CompactionRun runningCompaction;
+    private @Nullable CompactionTask runningCompaction;
     private long earliestCompactionMs = Long.MIN_VALUE;
 
     LogCleaner(
@@ -130,7 +130,7 @@ final class LogCleaner {
     }
 
     /// Begins a compaction if one is due. See [PartitionLog#beginCompaction] for the parameters.
-    Optional<CompactionRun> beginCompaction(
+    Optional<CompactionTask> beginCompaction(
             long limitOffset,
             long nowMs,
             boolean mayRemoveTombstones,
@@ -146,12 +146,12 @@ final class LogCleaner {
         }
         var config = log.config();
         var tombstoneRetentionMs =
-                mayRemoveTombstones ? config.compaction().tombstoneMs() : RETAIN_FOREVER_MS;
+                mayRemoveTombstones ? config.compaction().deleteRetentionMs() : RETAIN_FOREVER_MS;
         var run =
-                new CompactionRun(
+                new CompactionTask(
                         files,
                         compactionFile,
-                        new CompactionRun.Order(
+                        new CompactionTask.Parameters(
                                 retained,
                                 OFFSET_MAP_BYTES,
                                 config.segmentBytes(),
@@ -165,17 +165,17 @@ final class LogCleaner {
     }
 
     /// Returns the segments that a compaction would process, or none if it is not yet worthwhile.
-    private List<Segment> segmentsDueForCompaction(long limitOffset, long nowMs) {
+    private List<LogSegment> segmentsDueForCompaction(long limitOffset, long nowMs) {
         var config = log.config().compaction();
         var mayBegin =
                 runningCompaction == null
                         && lifecycle.isWritable()
                         && nowMs >= earliestCompactionMs;
-        if (!config.isOn() || !mayBegin) {
+        if (!config.isEnabled() || !mayBegin) {
             return List.of();
         }
-        var segments = compactableSegments(limitOffset, config.lagMs(), nowMs);
-        var firstDirtyOffset = compactionFile.state().cleanedTo();
+        var segments = compactableSegments(limitOffset, config.minLagMs(), nowMs);
+        var firstDirtyOffset = compactionFile.state().cleanedEndOffset();
         var totalBytes = 0L;
         var newBytes = 0L;
         var hasOverdue = false;
@@ -192,14 +192,14 @@ final class LogCleaner {
 
     /// Whether `max.compaction.lag.ms` has passed since the segment's first append. That time is
     /// not stored, so a recovered segment counts as overdue: compacting early keeps the deadline.
-    private boolean isOverdue(Segment segment, long nowMs) {
+    private boolean isOverdue(LogSegment segment, long nowMs) {
         var config = log.config().compaction();
         return config.hasMaxLag() && nowMs - segment.createdMs() >= config.maxLagMs();
     }
 
     /// Returns the leading segments that are sealed, durable, committed and old enough.
-    private List<Segment> compactableSegments(long limitOffset, long minLagMs, long nowMs) {
-        var segments = new ArrayList<Segment>();
+    private List<LogSegment> compactableSegments(long limitOffset, long minLagMs, long nowMs) {
+        var segments = new ArrayList<LogSegment>();
         for (var segment : log.segments().all()) {
             // An empty segment was left by a full disk, and the next segment reuses its file name.
             if (segment.sizeBytes() == 0
@@ -215,11 +215,11 @@ final class LogCleaner {
     }
 
     /// Retains and returns all of the segments, or none if one of them cannot be retained.
-    private static List<Segment> tryRetainAll(List<Segment> segments) {
-        var retained = new ArrayList<Segment>();
+    private static List<LogSegment> tryRetainAll(List<LogSegment> segments) {
+        var retained = new ArrayList<LogSegment>();
         for (var segment : segments) {
             if (!segment.tryRetain()) {
-                retained.forEach(Segment::release);
+                retained.forEach(LogSegment::release);
                 return List.of();
             }
             retained.add(segment);
@@ -231,11 +231,11 @@ final class LogCleaner {
     /// none.
     ///
     /// @return whether the compaction must be run again
-    boolean completeCompactionStep(CompactionRun run) {
-        var ready = run.ready();
+    boolean completeCompactionStep(CompactionTask run) {
+        var ready = run.pendingSwap();
         if (ready == null) {
             runningCompaction = null;
-            if (!run.hasPassed()) {
+            if (!run.madeProgress()) {
                 earliestCompactionMs = run.startedMs() + COMPACTION_BACKOFF_MS;
             }
             var failure = run.failure().orElse(null);

@@ -2,23 +2,23 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.checkpoint.DirectoryIdentity;
-import dev.weir.log.checkpoint.FailedMarker;
+import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.FailStopDisk;
-import dev.weir.log.disk.FilePermissions;
+import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.log.disk.PooledDisk;
-import dev.weir.log.recovery.SetAsideLogs;
-import dev.weir.log.salvage.IntactLog;
-import dev.weir.log.salvage.LogRebuild;
+import dev.weir.log.recovery.QuarantinedLogs;
+import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.log.segment.MapBudget;
+import dev.weir.log.salvage.SalvageableLog;
+import dev.weir.log.segment.MmapBudget;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.log.segment.ReadBuffers;
+import dev.weir.log.segment.PreallocationBudget;
+import dev.weir.log.segment.ReadBufferPool;
 import dev.weir.log.segment.SegmentContext;
-import dev.weir.log.segment.SegmentFileName;
-import dev.weir.log.segment.SpaceBudget;
+import dev.weir.log.segment.SegmentFileNames;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +52,7 @@ public final class LogDirectory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
     /// Open logs from which on the first flushes of new ones may be made together.
-    static final int MANY_LOGS = 100;
+    static final int GROUP_FLUSH_MIN_LOGS = 100;
 
     private final FailStopDisk failStop;
     private final PooledDisk disk;
@@ -64,17 +64,17 @@ public final class LogDirectory implements AutoCloseable {
     private final Disk.Lock directoryLock;
     private final SegmentContext context;
     private final OffsetCheckpoint recoveryPointFile;
-    private volatile boolean unproven;
+    private volatile boolean unverified;
 
-    /// Opened when there are many logs: see [#flushTogether].
+    /// Opened when there are many logs: see [#groupFlush].
     private volatile Optional<Disk.Volume> volume = Optional.empty();
 
     private final ReentrantLock lock = new ReentrantLock();
     private Map<TopicIdPartition, Long>
             recoveryPoints; // guarded by lock; immutable, as in the file
-    private final Map<TopicIdPartition, PartitionLog> open = new TreeMap<>(); // guarded by lock
+    private final Map<TopicIdPartition, PartitionLog> openLogs = new TreeMap<>(); // guarded by lock
     // Logs that were closed since the last checkpoint, with their durable ends. Guarded by lock.
-    private final Map<TopicIdPartition, Long> closedAt = new TreeMap<>();
+    private final Map<TopicIdPartition, Long> closedEndOffsets = new TreeMap<>();
 
     private LogDirectory(
             FailStopDisk failStop,
@@ -83,7 +83,7 @@ public final class LogDirectory implements AutoCloseable {
             Executor background,
             LongSupplier nonces) {
         this.failStop = failStop;
-        this.disk = new PooledDisk(failStop, config.filesMax());
+        this.disk = new PooledDisk(failStop, config.maxOpenFiles());
         this.path = path;
         this.config = config;
         this.background = background;
@@ -91,10 +91,10 @@ public final class LogDirectory implements AutoCloseable {
         this.directoryLock = disk.lock(path);
         try {
             this.directoryId = readIdentity(disk, path);
-            refuseIfFailedBefore(disk, path);
-            this.unproven = FailedMarker.isUnproven(disk, path);
+            checkNoFailureMarker(disk, path);
+            this.unverified = DiskFailureMarker.isUnverified(disk, path);
             this.recoveryPointFile = OffsetCheckpoint.recoveryPoints(disk, path);
-            this.recoveryPoints = recoveryPointFile.read().orNone();
+            this.recoveryPoints = recoveryPointFile.read().orEmpty();
         } catch (RuntimeException e) {
             directoryLock.close();
             throw e;
@@ -102,10 +102,10 @@ public final class LogDirectory implements AutoCloseable {
         this.context =
                 new SegmentContext(
                         disk,
-                        new MapBudget(config.mapsMax(), config.mappedBytesMax(), background),
-                        new SpaceBudget(config.preparedBytesMax()),
+                        new MmapBudget(config.maxMappings(), config.maxMappedBytes(), background),
+                        new PreallocationBudget(config.maxPreallocatedBytes()),
                         background,
-                        new ReadBuffers());
+                        new ReadBufferPool());
     }
 
     /// Takes a directory that `DirectoryIdentity.writeTo` has formatted for this process.
@@ -116,8 +116,8 @@ public final class LogDirectory implements AutoCloseable {
     /// @throws LogException.DirectoryLockedException if another process has it
     /// @throws LogException.MissingFileException if it was never formatted, or wiped
     /// @throws LogException.CorruptLogException if its identity cannot be read
-    /// @throws LogException.FailedBeforeException if an I/O error stopped it in an earlier run, and
-    ///   nobody removed the file that says so
+    /// @throws LogException.PreviousFailureException if an I/O error stopped it in an earlier run,
+    ///   and nobody removed the file that says so
     public static LogDirectory open(
             Disk disk, Path path, LogDirectoryConfig config, Executor background) {
         return open(disk, path, config, background, new SecureRandom()::nextLong);
@@ -144,7 +144,7 @@ public final class LogDirectory implements AutoCloseable {
                                 runOrDrop(
                                         background,
                                         () ->
-                                                FailedMarker.write(
+                                                DiskFailureMarker.write(
                                                         disk, path, failure.getMessage() + ""));
                             }
                         },
@@ -155,43 +155,43 @@ public final class LogDirectory implements AutoCloseable {
                                         failure.getMessage()));
         var directory = new LogDirectory(failStop, path, config, background, nonces);
         opened.set(true);
-        directory.deleteRenamedAway();
+        directory.deleteLeftoverDirectories();
         return directory;
     }
 
     /// Logs one line, however many partitions there are.
     ///
-    /// @param isMarked whether the failure leaves a [FailedMarker]
+    /// @param isMarked whether the failure leaves a [DiskFailureMarker]
     private static void logFailure(Path path, LogException failure, boolean isMarked) {
         LOG.error(
                 "An I/O error ended the use of {}, nothing is acknowledged from it any more: {}{}",
                 path,
-                FilePermissions.explain(failure)
+                PermissionDiagnostics.explain(failure)
                         .orElseGet(() -> failure.getMessage() + ". Repair or replace the disk"),
                 isMarked
                         ? "; remove the file '"
-                                + FailedMarker.FILE
+                                + DiskFailureMarker.FILE
                                 + "' there before the next start"
                         : "");
     }
 
-    private static void refuseIfFailedBefore(Disk disk, Path path) {
-        var reason = FailedMarker.read(disk, path);
+    private static void checkNoFailureMarker(Disk disk, Path path) {
+        var reason = DiskFailureMarker.read(disk, path);
         if (reason.isPresent()) {
-            throw new LogException.FailedBeforeException(
-                    path.resolve(FailedMarker.FILE), reason.get());
+            throw new LogException.PreviousFailureException(
+                    path.resolve(DiskFailureMarker.FILE), reason.get());
         }
     }
 
     private static UUID readIdentity(Disk disk, Path path) {
-        var file = path.resolve(DirectoryIdentity.FILE);
-        return switch (DirectoryIdentity.read(disk, path)) {
-            case DirectoryIdentity.Found.Present(var identity) -> identity.directoryId();
-            case DirectoryIdentity.Found.Missing _ ->
+        var file = path.resolve(LogDirectoryIdentity.FILE);
+        return switch (LogDirectoryIdentity.read(disk, path)) {
+            case LogDirectoryIdentity.ReadOutcome.Present(var identity) -> identity.directoryId();
+            case LogDirectoryIdentity.ReadOutcome.Missing _ ->
                     throw new LogException.MissingFileException(file);
-            case DirectoryIdentity.Found.Corrupt(var reason) ->
+            case LogDirectoryIdentity.ReadOutcome.Corrupt(var reason) ->
                     throw new LogException.CorruptLogException(file, 0, "an identity", reason);
-            case DirectoryIdentity.Found.Foreign(_, var reason) ->
+            case LogDirectoryIdentity.ReadOutcome.Foreign(_, var reason) ->
                     throw new LogException.CorruptLogException(file, 0, "an identity", reason);
         };
     }
@@ -232,10 +232,10 @@ public final class LogDirectory implements AutoCloseable {
     public void delete(TopicIdPartition partition) {
         lock.lock();
         try {
-            closedAt.remove(partition);
-            var log = open.remove(partition);
+            closedEndOffsets.remove(partition);
+            var log = openLogs.remove(partition);
             if (log != null) {
-                log.abandon();
+                log.closeWithoutFlush();
             }
             // First, or a restart would miss what was durable.
             writeRecoveryPoints(Map.of(partition, 0L));
@@ -244,10 +244,10 @@ public final class LogDirectory implements AutoCloseable {
         }
         var directory = path.resolve(partition.directoryName());
         if (disk.isDirectory(directory)) {
-            var gone = goneName(partition);
-            disk.rename(directory, gone);
+            var deleted = deletedPath(partition);
+            disk.rename(directory, deleted);
             disk.syncDirectory(path);
-            inBackground(() -> deleteTree(gone));
+            runInBackground(() -> deleteTree(deleted));
         }
     }
 
@@ -256,16 +256,16 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// @param nowMs wall time
     /// @return where its files are now
-    public Path setAside(TopicIdPartition partition, long nowMs) {
+    public Path quarantineLog(TopicIdPartition partition, long nowMs) {
         // In this order: with a lower recovery point, recovery would delete what is still intact.
-        var aside = quarantine().add(partition, nowMs, raiseRecoveryPoint(partition, 0));
+        var quarantined = quarantine().add(partition, nowMs, raiseRecoveryPoint(partition, 0));
         lowerRecoveryPoint(partition, 0);
-        return aside;
+        return quarantined;
     }
 
     /// The logs that were set aside.
-    public SetAsideLogs quarantine() {
-        return new SetAsideLogs(disk, path);
+    public QuarantinedLogs quarantine() {
+        return new QuarantinedLogs(disk, path);
     }
 
     /// Makes recovery refuse a closed log that ends below an offset. Durable on return.
@@ -274,12 +274,14 @@ public final class LogDirectory implements AutoCloseable {
     long raiseRecoveryPoint(TopicIdPartition partition, long offset) {
         lock.lock();
         try {
-            if (open.containsKey(partition)) {
+            if (openLogs.containsKey(partition)) {
                 throw new IllegalStateException("open: " + partition);
             }
-            long known = Math.max(recoveryPoint(partition), closedAt.getOrDefault(partition, 0L));
+            long known =
+                    Math.max(
+                            recoveryPoint(partition), closedEndOffsets.getOrDefault(partition, 0L));
             writeRecoveryPoints(Map.of(partition, Math.max(known, offset)));
-            closedAt.remove(partition);
+            closedEndOffsets.remove(partition);
             return Math.max(known, offset);
         } finally {
             lock.unlock();
@@ -290,15 +292,18 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// @param highWatermark the last one known on this node
     /// @param checkCancelled called regularly; throws to end the scan
-    public List<IntactLog> scanIntact(
+    public List<SalvageableLog> scanIntact(
             TopicIdPartition partition, long highWatermark, Runnable checkCancelled) {
         var files = files(partition);
         long knownEnd = Math.max(highWatermark, recoveryPoint(partition));
-        var logs = new ArrayList<>(List.of(IntactLog.scan(files, knownEnd, checkCancelled)));
+        var logs = new ArrayList<>(List.of(SalvageableLog.scan(files, knownEnd, checkCancelled)));
         for (var log : quarantine().pending()) {
             if (log.partition().equals(partition)) {
                 logs.add(
-                        IntactLog.scan(files.in(log.directory()), log.endOffset(), checkCancelled));
+                        SalvageableLog.scan(
+                                files.withDirectory(log.directory()),
+                                log.endOffset(),
+                                checkCancelled));
             }
         }
         return logs;
@@ -308,14 +313,14 @@ public final class LogDirectory implements AutoCloseable {
     /// [#discard] takes away again, or else the next start.
     ///
     /// @param local from [#scanIntact]
-    public LogRebuild stage(
+    public LogRebuilder stage(
             TopicIdPartition partition,
             SalvagePlan plan,
-            List<IntactLog> local,
-            LogRebuild.RemoteReader remote,
+            List<SalvageableLog> local,
+            LogRebuilder.RemoteReader remote,
             LogConfig logConfig) {
-        var staging = files(partition).in(goneName(partition));
-        var rebuild = new LogRebuild(staging, plan, local, remote, logConfig);
+        var staging = files(partition).withDirectory(deletedPath(partition));
+        var rebuild = new LogRebuilder(staging, plan, local, remote, logConfig);
         try {
             rebuild.stage();
             return rebuild;
@@ -326,7 +331,7 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Deletes a staging directory that was not installed.
-    public void discard(LogRebuild rebuild) {
+    public void discard(LogRebuilder rebuild) {
         if (disk.exists(rebuild.stagingDirectory())) {
             deleteTree(rebuild.stagingDirectory());
         }
@@ -337,26 +342,26 @@ public final class LogDirectory implements AutoCloseable {
     /// again.
     ///
     /// @param nowMs wall time
-    public void install(TopicIdPartition partition, LogRebuild rebuild, long nowMs) {
+    public void install(TopicIdPartition partition, LogRebuilder rebuild, long nowMs) {
         raiseRecoveryPoint(partition, rebuild.endOffset());
         rebuild.install(files(partition), quarantine().add(partition, nowMs, 0));
         lowerRecoveryPoint(partition, rebuild.endOffset());
-        quarantine().refilled(partition);
+        quarantine().markRefilled(partition);
     }
 
-    private Path goneName(TopicIdPartition partition) {
+    private Path deletedPath(TopicIdPartition partition) {
         return path.resolve(
                 "%s.%016x%s"
                         .formatted(
                                 partition.directoryName(),
                                 nonces.getAsLong(),
-                                SegmentFileName.GONE));
+                                SegmentFileNames.DELETED));
     }
 
-    private void deleteRenamedAway() {
+    private void deleteLeftoverDirectories() {
         for (var entry : disk.list(path)) {
-            if (nameOf(entry).endsWith(SegmentFileName.GONE) && disk.isDirectory(entry)) {
-                inBackground(() -> deleteTree(entry));
+            if (nameOf(entry).endsWith(SegmentFileNames.DELETED) && disk.isDirectory(entry)) {
+                runInBackground(() -> deleteTree(entry));
             }
         }
     }
@@ -373,7 +378,7 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    private void inBackground(Runnable task) {
+    private void runInBackground(Runnable task) {
         // While it is closing: the next start finds it by its name.
         runOrDrop(background, task);
     }
@@ -388,27 +393,28 @@ public final class LogDirectory implements AutoCloseable {
 
     /// Whether it failed in an earlier run, an operator cleared that, and its logs were not
     /// recovered since: what they hold above their recovery points may exist in memory only.
-    public boolean isUnproven() {
+    public boolean isUnverified() {
         // As it was found: a failure of this process is a matter of a later one.
-        return unproven;
+        return unverified;
     }
 
-    /// Makes [#isUnproven] true, for a failure that the directory could not record when it
+    /// Makes [#isUnverified] true, for a failure that the directory could not record when it
     /// happened. Call it before any log is opened. Durable on return.
-    public void markUnproven() {
+    public void markUnverified() {
         LOG.warn(
                 "{} had an I/O error in an earlier run; records that were not flushed then are not"
                         + " trusted",
                 path);
-        FailedMarker.suspect(disk, path, "the cluster recorded an I/O error of an earlier run");
-        unproven = true;
+        DiskFailureMarker.markUnverified(
+                disk, path, "the cluster recorded an I/O error of an earlier run");
+        unverified = true;
     }
 
     /// All logs are open that the directory is to have, each in the mode that such a directory
     /// wants. Durable on return.
-    public void proved() {
-        FailedMarker.proved(disk, path);
-        unproven = false;
+    public void markVerified() {
+        DiskFailureMarker.markVerified(disk, path);
+        unverified = false;
     }
 
     /// Writes the recovery points of all open logs, if any moved, and closes and unmaps files that
@@ -416,16 +422,20 @@ public final class LogDirectory implements AutoCloseable {
     /// for the disk.
     public void checkpoint() {
         disk.closeUnused();
-        context.maps().dropUnused();
+        context.mmapBudget().dropUnused();
         var unflushed = firstRecoveryPoints();
         flushEpochs(unflushed);
         lock.lock();
         try {
-            var now = durableEndOffsets();
-            open.values().forEach(PartitionLog::settle);
-            now.entrySet().removeIf(point -> isFirst(point) && !unflushed.contains(point.getKey()));
-            writeRecoveryPoints(now);
-            closedAt.keySet().removeAll(now.keySet());
+            var offsets = durableEndOffsets();
+            openLogs.values().forEach(PartitionLog::settle);
+            offsets.entrySet()
+                    .removeIf(
+                            point ->
+                                    isFirstRecoveryPoint(point)
+                                            && !unflushed.contains(point.getKey()));
+            writeRecoveryPoints(offsets);
+            closedEndOffsets.keySet().removeAll(offsets.keySet());
         } finally {
             lock.unlock();
         }
@@ -436,7 +446,7 @@ public final class LogDirectory implements AutoCloseable {
         lock.lock();
         try {
             return durableEndOffsets().entrySet().stream()
-                    .filter(this::isFirst)
+                    .filter(this::isFirstRecoveryPoint)
                     .map(Map.Entry::getKey)
                     .collect(Collectors.toCollection(TreeSet::new));
         } finally {
@@ -444,20 +454,20 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    private boolean isFirst(Map.Entry<TopicIdPartition, Long> point) {
+    private boolean isFirstRecoveryPoint(Map.Entry<TopicIdPartition, Long> point) {
         return point.getValue() > 0 && !recoveryPoints.containsKey(point.getKey());
     }
 
     private Map<TopicIdPartition, Long> durableEndOffsets() {
-        var offsets = new TreeMap<>(closedAt);
-        open.forEach((partition, log) -> offsets.put(partition, log.durableEndOffset()));
+        var offsets = new TreeMap<>(closedEndOffsets);
+        openLogs.forEach((partition, log) -> offsets.put(partition, log.durableEndOffset()));
         return offsets;
     }
 
     /// A log's first flush does not wait for its epoch history. Below the recovery point, recovery
     /// needs that history to recognize a corrupt leader epoch, which no batch checksum covers.
     private void flushEpochs(Set<TopicIdPartition> partitions) {
-        if (partitions.size() >= MANY_LOGS && volume.isPresent()) {
+        if (partitions.size() >= GROUP_FLUSH_MIN_LOGS && volume.isPresent()) {
             volume.orElseThrow().flush();
         } else {
             partitions.forEach(partition -> files(partition).flushEpochs());
@@ -504,14 +514,14 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    void opened(PartitionLog log) {
+    void onLogOpened(PartitionLog log) {
         lock.lock();
         try {
-            closedAt.remove(log.partition());
-            if (open.putIfAbsent(log.partition(), log) != null) {
+            closedEndOffsets.remove(log.partition());
+            if (openLogs.putIfAbsent(log.partition(), log) != null) {
                 throw new IllegalStateException("opened twice: " + log.partition());
             }
-            if (open.size() == MANY_LOGS && volume.isEmpty()) {
+            if (openLogs.size() == GROUP_FLUSH_MIN_LOGS && volume.isEmpty()) {
                 volume = disk.volume(path);
             }
         } finally {
@@ -519,11 +529,11 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    void closed(PartitionLog log) {
+    void onLogClosed(PartitionLog log) {
         lock.lock();
         try {
-            if (open.remove(log.partition(), log)) {
-                closedAt.put(log.partition(), log.durableEndOffset());
+            if (openLogs.remove(log.partition(), log)) {
+                closedEndOffsets.put(log.partition(), log.durableEndOffset());
             }
         } finally {
             lock.unlock();
@@ -531,17 +541,17 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Whether new logs may flush together.
-    boolean hasVolume() {
+    boolean supportsGroupFlush() {
         return volume.isPresent();
     }
 
-    /// Runs flushes of several logs as one: each of them [FlushTicket#gainsByOthers].
+    /// Runs flushes of several logs as one: each of them [FlushTicket#canGroupFlush].
     ///
     /// Instead of [FlushTicket#run], on a thread that may wait for the disk; the outcomes are told
     /// by [PartitionLog#complete]. The whole file system is flushed: it takes as long as a flush of
     /// everything that others have written there.
-    public void flushTogether(List<FlushTicket> tickets) {
-        LogFlush.runTogether(
+    public void groupFlush(List<FlushTicket> tickets) {
+        LogFlush.runAsGroup(
                 tickets.stream().map(LogFlush.class::cast).toList(), volume.orElseThrow());
     }
 
@@ -555,8 +565,8 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Bytes allocated ahead of all heads and not yet written.
-    public long preparedBytes() {
-        return context.space().usedBytes();
+    public long preallocatedBytes() {
+        return context.preallocationBudget().usedBytes();
     }
 
     /// Files that are open now; never more than the configuration allows.
@@ -565,8 +575,8 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Mappings that live now.
-    public int maps() {
-        return context.maps().maps();
+    public int mappingCount() {
+        return context.mmapBudget().mappingCount();
     }
 
     /// The first I/O error, if there was one.

@@ -34,7 +34,7 @@ public abstract sealed class LogException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final long requestedBytes;
-        private final String shortage;
+        private final String detail;
 
         /// @param path file that could not grow, or directory that could not take an entry
         /// @param requestedBytes what was asked for, in bytes; 0 for a directory entry
@@ -50,23 +50,23 @@ public abstract sealed class LogException extends RuntimeException {
         }
 
         private DiskFullException(
-                Path path, long requestedBytes, String shortage, @Nullable Throwable cause) {
-            super(path, path + ": " + shortage, cause);
+                Path path, long requestedBytes, String detail, @Nullable Throwable cause) {
+            super(path, path + ": " + detail, cause);
             this.requestedBytes = requestedBytes;
-            this.shortage = shortage;
+            this.detail = detail;
         }
 
         /// The disk has room, but not for records.
         ///
         /// @param freeBytes what is free
-        /// @param keptBytes what has to stay free
+        /// @param reservedBytes what has to stay free
         public static DiskFullException nearlyFull(
-                Path path, long requestedBytes, long freeBytes, long keptBytes) {
+                Path path, long requestedBytes, long freeBytes, long reservedBytes) {
             return new DiskFullException(
                     path,
                     requestedBytes,
                     "less than %d MiB of the disk would stay free: %.1f MiB are, %.1f MiB were asked for"
-                            .formatted(keptBytes >> 20, mib(freeBytes), mib(requestedBytes)),
+                            .formatted(reservedBytes >> 20, mib(freeBytes), mib(requestedBytes)),
                     null);
         }
 
@@ -75,8 +75,8 @@ public abstract sealed class LogException extends RuntimeException {
         }
 
         /// What is missing, in words and numbers, without the path.
-        public String shortage() {
-            return shortage;
+        public String detail() {
+            return detail;
         }
 
         /// What was asked for, in bytes.
@@ -180,7 +180,7 @@ public abstract sealed class LogException extends RuntimeException {
         }
 
         /// The same, from a read that can go on after the damage.
-        public CorruptLogException readableFrom(long offset) {
+        public CorruptLogException withNextOffset(long offset) {
             return new CorruptLogException(
                     path(), position, expected, actual, OptionalLong.of(offset));
         }
@@ -229,13 +229,13 @@ public abstract sealed class LogException extends RuntimeException {
     }
 
     /// An I/O error stopped the directory in an earlier run, and nobody has cleared it since.
-    public static final class FailedBeforeException extends LogException {
+    public static final class PreviousFailureException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
         /// @param marker the file that says so
         /// @param reason what it says
-        public FailedBeforeException(Path marker, String reason) {
+        public PreviousFailureException(Path marker, String reason) {
             super(
                     marker,
                     marker.getParent()

@@ -3,9 +3,9 @@ package dev.weir.log;
 
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.log.recovery.StateFiles;
-import dev.weir.log.segment.FlushPart;
+import dev.weir.log.recovery.LogStateWriter;
 import dev.weir.log.segment.PartitionFiles;
+import dev.weir.log.segment.SegmentFlush;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,16 +18,20 @@ final class LogFlush implements FlushTicket {
 
     private final Scope scope;
     private final PartitionFiles files;
-    private final StateFiles stateFiles;
+    private final LogStateWriter stateFiles;
     private final boolean isCoveredByVolume;
     private boolean completed;
     private @Nullable LogException error;
     // Written last: who sees it sees the error.
-    private volatile boolean ran;
+    private volatile boolean hasRun;
 
     /// @param isCoveredByVolume whether an error of anything written for this log is told by the
     ///   directory's volume
-    LogFlush(Scope scope, PartitionFiles files, StateFiles stateFiles, boolean isCoveredByVolume) {
+    LogFlush(
+            Scope scope,
+            PartitionFiles files,
+            LogStateWriter stateFiles,
+            boolean isCoveredByVolume) {
         this.scope = scope;
         this.isCoveredByVolume = isCoveredByVolume;
         this.files = files;
@@ -45,10 +49,10 @@ final class LogFlush implements FlushTicket {
     record Scope(
             long generation,
             long endOffset,
-            List<FlushPart> parts,
+            List<SegmentFlush> parts,
             boolean directoryNew,
             LeaderEpochHistory epochs,
-            List<StateFiles.Snapshot> snapshots) {}
+            List<LogStateWriter.ProducerSnapshot> snapshots) {}
 
     @Override
     public long endOffset() {
@@ -57,12 +61,12 @@ final class LogFlush implements FlushTicket {
 
     @Override
     public long unflushedBytes() {
-        return scope.parts().stream().mapToLong(FlushPart::unflushedBytes).sum();
+        return scope.parts().stream().mapToLong(SegmentFlush::unflushedBytes).sum();
     }
 
     /// Several files and two directories wait for the disk, for a few bytes.
     @Override
-    public boolean gainsByOthers() {
+    public boolean canGroupFlush() {
         return isCoveredByVolume && isFirst();
     }
 
@@ -71,13 +75,13 @@ final class LogFlush implements FlushTicket {
     }
 
     /// Runs many that gain by it, with one call to the file system for all.
-    static void runTogether(List<LogFlush> flushes, Disk.Volume volume) {
-        var refusals = new IdentityHashMap<LogFlush, LogException>();
+    static void runAsGroup(List<LogFlush> flushes, Disk.Volume volume) {
+        var errors = new IdentityHashMap<LogFlush, LogException>();
         for (var flush : flushes) {
             try {
                 flush.writeEpochs();
             } catch (LogException e) {
-                refusals.put(flush, e);
+                errors.put(flush, e);
             }
         }
         // Whatever ends this early leaves all unproved.
@@ -90,9 +94,9 @@ final class LogFlush implements FlushTicket {
             failure = e;
         } finally {
             for (var flush : flushes) {
-                var refusal = refusals.get(flush);
-                flush.error = refusal != null ? refusal : failure;
-                flush.ran = true;
+                var writeError = errors.get(flush);
+                flush.error = writeError != null ? writeError : failure;
+                flush.hasRun = true;
             }
         }
     }
@@ -103,8 +107,8 @@ final class LogFlush implements FlushTicket {
         @Nullable LogException outcome =
                 new LogException.DiskFailedException(files.directory(), "flush", null);
         try {
-            scope.parts().forEach(FlushPart::run);
-            if (scope.parts().stream().anyMatch(FlushPart::entryDirty)) {
+            scope.parts().forEach(SegmentFlush::run);
+            if (scope.parts().stream().anyMatch(SegmentFlush::entryDirty)) {
                 writeEpochs();
                 files.syncEntries(scope.directoryNew());
             }
@@ -117,7 +121,7 @@ final class LogFlush implements FlushTicket {
             throw e;
         } finally {
             error = outcome;
-            ran = true;
+            hasRun = true;
         }
     }
 
@@ -143,11 +147,11 @@ final class LogFlush implements FlushTicket {
     ///
     /// @throws IllegalStateException if it did not run, or was completed before
     @Nullable LogException finish() {
-        if (!ran || completed) {
+        if (!hasRun || completed) {
             throw new IllegalStateException(completed ? "completed twice" : "not run yet");
         }
         completed = true;
-        scope.parts().forEach(FlushPart::release);
+        scope.parts().forEach(SegmentFlush::release);
         return error;
     }
 }

@@ -53,7 +53,7 @@ final class LogReader {
             try {
                 var recent = SegmentReader.readRecent(context, segment, request);
                 if (recent.isEmpty() && !mayBlock) {
-                    return Optional.of(new ReadResult.Cold());
+                    return Optional.of(new ReadResult.WouldBlock());
                 }
                 var slice =
                         recent.orElseGet(
@@ -63,10 +63,10 @@ final class LogReader {
                 }
             } catch (LogException.CorruptLogException e) {
                 if (!mayBlock) {
-                    return Optional.of(new ReadResult.Cold());
+                    return Optional.of(new ReadResult.WouldBlock());
                 }
-                segment.noteDamage();
-                throw e.readableFrom(
+                segment.markCorrupt();
+                throw e.withNextOffset(
                         SegmentReader.offsetAfterBatch(context, segment, request.offset()));
             } finally {
                 segment.release();
@@ -76,7 +76,7 @@ final class LogReader {
     }
 
     static ReadResult emptyResult(long offset) {
-        return new ReadResult.Batches(SegmentReader.nothing(offset));
+        return new ReadResult.Batches(SegmentReader.emptySlice(offset));
     }
 
     Optional<TimestampedOffset> offsetForTimestamp(
@@ -101,7 +101,7 @@ final class LogReader {
                         return found;
                     }
                 } catch (LogException.CorruptLogException e) {
-                    segment.noteDamage();
+                    segment.markCorrupt();
                     throw e;
                 } finally {
                     segment.release();

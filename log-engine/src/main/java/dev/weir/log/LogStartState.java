@@ -2,7 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.log.producer.ProducerStates;
-import dev.weir.log.recovery.StateFiles;
+import dev.weir.log.recovery.LogStateWriter;
 
 import java.util.Optional;
 
@@ -15,7 +15,8 @@ import java.util.Optional;
 /// files below it that are never read and that the next recovery deletes. The only other change is
 /// a reset, for which [SegmentedLog] writes the checkpoint itself.
 ///
-/// **Threading:** the log's writer, except for [#offset]. A [StartRecord] runs on another thread.
+/// **Threading:** the log's writer, except for [#offset]. A [LogStartCheckpoint] runs on another
+/// thread.
 final class LogStartState {
 
     private final LogLifecycle lifecycle;
@@ -61,7 +62,7 @@ final class LogStartState {
         }
         if (newOffset > offset) {
             offset = newOffset;
-            producerSnapshot = producers.below(newOffset).encodeSnapshot();
+            producerSnapshot = producers.snapshotAt(newOffset).encodeSnapshot();
         }
     }
 
@@ -69,20 +70,20 @@ final class LogStartState {
     /// the log is not writable. Performs no I/O.
     ///
     /// @param generation the log's generation; the task writes nothing once that has ended
-    Optional<StartRecord> beginCheckpoint(StateFiles stateFiles, long generation) {
+    Optional<LogStartCheckpoint> beginCheckpoint(LogStateWriter stateFiles, long generation) {
         return lifecycle.isWritable() && offset > checkpointedOffset
                 ? Optional.of(
-                        new StartRecord(
+                        new LogStartCheckpoint(
                                 stateFiles,
                                 generation,
-                                new StateFiles.Snapshot(offset, producerSnapshot)))
+                                new LogStateWriter.ProducerSnapshot(offset, producerSnapshot)))
                 : Optional.empty();
     }
 
     /// Applies the result of a checkpoint task that has run.
     ///
     /// @return the checkpointed start offset
-    long completeCheckpoint(StartRecord checkpoint) {
+    long completeCheckpoint(LogStartCheckpoint checkpoint) {
         var failure = checkpoint.failure();
         if (failure != null && !lifecycle.isClosed() && !LogLifecycle.isRetriable(failure)) {
             throw lifecycle.fail(failure);

@@ -2,7 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.compaction.CompactionRun;
+import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
@@ -10,7 +10,7 @@ import dev.weir.log.recovery.LogRecovery;
 import dev.weir.log.recovery.LogScrub;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
-import dev.weir.log.segment.Segment;
+import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.segment.SegmentReader;
 
@@ -42,7 +42,7 @@ import java.util.function.IntConsumer;
 /// knows whether the log accepts changes, and [LogCleaner] decides on deletion and compaction.
 public final class PartitionLog implements AutoCloseable {
 
-    private RecoveryReport recovery;
+    private RecoveryReport recoveryReport;
     private final LogDirectory directory;
     private final TopicIdPartition partition;
     private final Path path;
@@ -52,14 +52,14 @@ public final class PartitionLog implements AutoCloseable {
     private final LogCleaner cleaner;
     private final LogReader reader;
     private final LogScrub scrub;
-    private final WriteMeter writes = new WriteMeter();
+    private final WriteRateMeter writes = new WriteRateMeter();
 
     private PartitionLog(
             LogDirectory directory,
             TopicIdPartition partition,
-            LogOpening opening,
+            RecoveredLog opening,
             LogConfig config) {
-        this.recovery = opening.report();
+        this.recoveryReport = opening.report();
         var files = opening.files();
         this.directory = directory;
         this.partition = partition;
@@ -95,20 +95,20 @@ public final class PartitionLog implements AutoCloseable {
         var request =
                 new LogRecovery.Request(
                         directory.recoveryPoint(partition), mode, config.indexIntervalBytes());
-        var opening = LogOpening.open(directory.files(partition), request, nowMs);
+        var opening = RecoveredLog.open(directory.files(partition), request, nowMs);
         var log = new PartitionLog(directory, partition, opening, config);
-        if (mode == RecoveryMode.DROP_UNPROVEN) {
+        if (mode == RecoveryMode.DROP_UNVERIFIED) {
             var proved = Math.max(request.recoveryPoint(), log.logStartOffset());
-            log.recovery = opening.report().cutTo(log.truncateTo(proved));
+            log.recoveryReport = opening.report().truncatedTo(log.truncateTo(proved));
         }
         directory.lowerRecoveryPoint(partition, log.logEndOffset());
-        directory.opened(log);
+        directory.onLogOpened(log);
         return log;
     }
 
     /// What [#open] found and did. *Any thread.*
-    public RecoveryReport recovery() {
-        return recovery;
+    public RecoveryReport recoveryReport() {
+        return recoveryReport;
     }
 
     /// Which partition this is. *Any thread.*
@@ -151,8 +151,8 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Appends several pieces, each as in [#appendReplicated(ByteBuffer, long)] and following the
     /// one before it, with one gathering write. All or none are appended.
-    public AppendResult appendReplicated(List<ByteBuffer> pieces, long nowMs) {
-        return counted(log.appendAsFollower(pieces, nowMs), nowMs);
+    public AppendResult appendReplicated(List<ByteBuffer> buffers, long nowMs) {
+        return counted(log.appendAsFollower(buffers, nowMs), nowMs);
     }
 
     private AppendResult counted(AppendResult result, long nowMs) {
@@ -170,10 +170,10 @@ public final class PartitionLog implements AutoCloseable {
     /// Wall time of the last append; after a restart the time of the newest record, as the record
     /// says. Empty for a log without records. *Any thread.*
     public OptionalLong lastWriteMs() {
-        return writes.lastMs().isPresent()
-                ? writes.lastMs()
+        return writes.lastWriteMs().isPresent()
+                ? writes.lastWriteMs()
                 : log.segments().all().stream()
-                        .mapToLong(Segment::maxTimestampMs)
+                        .mapToLong(LogSegment::maxTimestampMs)
                         .filter(ms -> ms >= 0)
                         .max();
     }
@@ -204,12 +204,12 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Bytes of batches above the last completed flush.
     public long unflushedBytes() {
-        return log.segments().dirty().stream().mapToLong(Segment::unflushedBytes).sum();
+        return log.segments().dirty().stream().mapToLong(LogSegment::unflushedBytes).sum();
     }
 
     /// Bytes of all batches kept, prepared space not counted. *Any thread.*
     public long sizeBytes() {
-        return log.segments().all().stream().mapToLong(Segment::sizeBytes).sum();
+        return log.segments().all().stream().mapToLong(LogSegment::sizeBytes).sum();
     }
 
     /// All segments, lowest first. *Any thread.*
@@ -266,22 +266,22 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Where the log may begin by its retention, and by what was deleted. Removes nothing.
     ///
-    /// @param deletedEnd exclusive end of what somebody had deleted; only whole segments go
+    /// @param deletedEndOffset exclusive end of what somebody had deleted; only whole segments go
     /// @param limitOffset exclusive: what lies above it is kept in any case
     /// @param nowMs wall time
     /// @return at or above the log start offset
-    public long retainedFrom(long deletedEnd, long limitOffset, long nowMs) {
-        long expiredEnd = Math.max(deletedEnd, cleaner.expiredEndWithoutTimestamps(nowMs));
+    public long retentionStartOffset(long deletedEndOffset, long limitOffset, long nowMs) {
+        long expiredEnd = Math.max(deletedEndOffset, cleaner.expiredEndWithoutTimestamps(nowMs));
         return Math.max(
                 startState.offset(),
                 log.config().retention().startOffset(segments(), expiredEnd, limitOffset, nowMs));
     }
 
     /// Shows nothing below an offset any more. Not durable, and nothing is removed: for that
-    /// [#beginStartRecord].
+    /// [#beginLogStartCheckpoint].
     ///
     /// @param offset at most the log end; at or below the log start nothing happens
-    public void raiseLogStart(long offset) {
+    public void advanceLogStart(long offset) {
         startState.advanceTo(offset, log.endOffset(), log.producers());
     }
 
@@ -289,22 +289,22 @@ public final class PartitionLog implements AutoCloseable {
     /// touch the disk.
     ///
     /// @return empty if it is written down, or if the log failed, was closed, or is being cut
-    public Optional<StartRecord> beginStartRecord() {
+    public Optional<LogStartCheckpoint> beginLogStartCheckpoint() {
         return log.beginStartOffsetCheckpoint();
     }
 
     /// Takes the result of a record whose `run` has returned. On the log's turn.
     ///
     /// @return the log start as it is written down now
-    public long complete(StartRecord written) {
-        return startState.completeCheckpoint(written);
+    public long complete(LogStartCheckpoint checkpoint) {
+        return startState.completeCheckpoint(checkpoint);
     }
 
     /// Removes some of the segments that lie wholly below the written-down log start, oldest first;
     /// their files go once the last reader has. Renames files, and waits for nothing else.
     ///
     /// @return whether there are more
-    public boolean removeExpired() {
+    public boolean deleteExpiredSegments() {
         return cleaner.removeExpiredSegments();
     }
 
@@ -322,24 +322,24 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param limitOffset exclusive: only what lies wholly below it. At most the high watermark
     /// @param nowMs wall time
-    /// @param mayForget whether deletions may go that were there for their time: every replica has
-    ///   them. One that has not, and still has what they deleted, would bring it back
+    /// @param mayRemoveTombstones whether deletions may go that were there for their time: every
+    ///   replica has them. One that has not, and still has what they deleted, would bring it back
     /// @param mayBegin asked only when a pass is due
-    /// @param pace told of bytes that were read, and may wait to hold the pass back
+    /// @param throttle told of bytes that were read, and may wait to hold the pass back
     /// @return a pass, to be run elsewhere and then completed, again and again until it is over
-    public Optional<CompactionRun> beginCompaction(
+    public Optional<CompactionTask> beginCompaction(
             long limitOffset,
             long nowMs,
-            boolean mayForget,
+            boolean mayRemoveTombstones,
             BooleanSupplier mayBegin,
-            IntConsumer pace) {
-        return cleaner.beginCompaction(limitOffset, nowMs, mayForget, mayBegin, pace);
+            IntConsumer throttle) {
+        return cleaner.beginCompaction(limitOffset, nowMs, mayRemoveTombstones, mayBegin, throttle);
     }
 
     /// Takes what a pass has made ready. On the log's turn; waits for nothing but renamings.
     ///
     /// @return whether it is to be run again
-    public boolean complete(CompactionRun run) {
+    public boolean complete(CompactionTask run) {
         return cleaner.completeCompactionStep(run);
     }
 
@@ -369,7 +369,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Whether a truncation or a reset found no room, or no file to open, and has to be called
     /// again. What the log says of its ends means nothing meanwhile. On the log's turn.
-    public boolean isCutUnfinished() {
+    public boolean isTruncationIncomplete() {
         return lifecycle.pendingOperation() != LogLifecycle.PendingOperation.NONE;
     }
 
@@ -380,7 +380,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @param endOffsetLimit exclusive: no batch that reaches above it is returned. The caller's
     ///   high watermark, or [#logEndOffset] for a replica
     /// @param mayBlock whether the calling thread may wait for the disk; without, bytes that are
-    ///   not mapped are answered with [ReadResult.Cold]
+    ///   not mapped are answered with [ReadResult.WouldBlock]
     public ReadResult read(long offset, int maxBytes, long endOffsetLimit, boolean mayBlock) {
         lifecycle.requireOpen();
         // The end first: the list that is read after it has what lies below.
@@ -414,7 +414,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /// What is durable now counts as old from here on: who reads it gets it checked. *Any thread.*
     void settle() {
-        log.segments().last().ifPresent(Segment::settle);
+        log.segments().last().ifPresent(LogSegment::settle);
     }
 
     /// Checks that the segments' files are still on disk under their names, at the cost of one
@@ -425,8 +425,8 @@ public final class PartitionLog implements AutoCloseable {
         return lifecycle.failure().orElse(null) instanceof LogException.MissingFileException missing
                 ? Optional.of(missing.path())
                 : log.segments().all().stream()
-                        .filter(Segment::isFileLost)
-                        .map(Segment::path)
+                        .filter(LogSegment::isFileLost)
+                        .map(LogSegment::path)
                         .findFirst();
     }
 
@@ -465,13 +465,13 @@ public final class PartitionLog implements AutoCloseable {
                 log.flushForClose();
             }
         } finally {
-            abandon();
-            directory.closed(this);
+            closeWithoutFlush();
+            directory.onLogClosed(this);
         }
     }
 
     /// Closes without flushing: after a failure, or before the files are deleted.
-    void abandon() {
+    void closeWithoutFlush() {
         log.closeWithoutFlush();
     }
 }

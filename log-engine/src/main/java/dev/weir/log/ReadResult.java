@@ -11,7 +11,7 @@ public sealed interface ReadResult {
 
     /// The bytes are not known to be in memory: the caller must come again with `mayBlock`, on a
     /// thread that may wait for the disk.
-    record Cold() implements ReadResult {}
+    record WouldBlock() implements ReadResult {}
 
     /// No record has or will have this offset here.
     ///

@@ -3,16 +3,16 @@ package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogLifecycle.PendingOperation;
-import dev.weir.log.compaction.CompactionFile;
-import dev.weir.log.compaction.CompactionRun;
+import dev.weir.log.compaction.CompactionCheckpoint;
+import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
-import dev.weir.log.recovery.MendedSegment;
-import dev.weir.log.recovery.StateFiles;
-import dev.weir.log.salvage.SegmentRestore;
+import dev.weir.log.recovery.LogStateWriter;
+import dev.weir.log.recovery.SegmentRepair;
+import dev.weir.log.salvage.SegmentRestorer;
+import dev.weir.log.segment.BufferedBatchReader;
+import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.log.segment.ScanWindow;
-import dev.weir.log.segment.Segment;
 import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.SegmentReader;
 import dev.weir.record.RecordBatch;
@@ -57,9 +57,9 @@ final class SegmentedLog {
     private final PartitionFiles files;
     private final LogLifecycle lifecycle;
     private final LogStartState start;
-    private final StateFiles stateFiles;
-    private final LogHeads segmentFactory;
-    private final CompactionFile compactionFile;
+    private final LogStateWriter stateFiles;
+    private final ActiveSegmentFactory segmentFactory;
+    private final CompactionCheckpoint compactionFile;
 
     /// Whether the directory's volume was open before anything was written for this log.
     private final boolean isCoveredByVolume;
@@ -81,18 +81,18 @@ final class SegmentedLog {
     private @Nullable LogFlush flushInFlight;
 
     /// The producer snapshots that no completed flush has written yet. The list is immutable.
-    private List<StateFiles.Snapshot> pendingSnapshots = List.of();
+    private List<LogStateWriter.ProducerSnapshot> pendingSnapshots = List.of();
 
     SegmentedLog(
             LogDirectory directory,
             TopicIdPartition partition,
-            LogOpening opening,
+            RecoveredLog opening,
             LogConfig config,
             LogLifecycle lifecycle,
             LogStartState start) {
         var outcome = opening.outcome();
         this.directory = directory;
-        this.isCoveredByVolume = directory.hasVolume();
+        this.isCoveredByVolume = directory.supportsGroupFlush();
         this.partition = partition;
         this.files = opening.files();
         this.lifecycle = lifecycle;
@@ -104,9 +104,9 @@ final class SegmentedLog {
         this.epochs = outcome.epochs();
         this.producers = opening.producers();
         this.lastAppendMs = opening.nowMs();
-        this.stateFiles = new StateFiles(files, epochs, start::offset);
-        this.segmentFactory = new LogHeads(files, directory.config());
-        this.compactionFile = new CompactionFile(files, endOffset);
+        this.stateFiles = new LogStateWriter(files, epochs, start::offset);
+        this.segmentFactory = new ActiveSegmentFactory(files, directory.config());
+        this.compactionFile = new CompactionCheckpoint(files, endOffset);
     }
 
     /// Returns the current segments as an immutable list. Thread-safe.
@@ -142,7 +142,7 @@ final class SegmentedLog {
         return lastAppendMs;
     }
 
-    CompactionFile compactionFile() {
+    CompactionCheckpoint compactionFile() {
         return compactionFile;
     }
 
@@ -150,7 +150,7 @@ final class SegmentedLog {
         config = newConfig;
         segments.last()
                 .filter(last -> !last.isSealed())
-                .ifPresent(active -> active.syncSpace(newConfig.spaceSynced()));
+                .ifPresent(active -> active.setSyncPreallocation(newConfig.syncPreallocation()));
     }
 
     // Appending
@@ -201,7 +201,7 @@ final class SegmentedLog {
     }
 
     private static void requireSize(RecordBatch batch, int bytes) {
-        if (batch.sizeBytes() != bytes || bytes > ScanWindow.BATCH_BYTES_MAX) {
+        if (batch.sizeBytes() != bytes || bytes > BufferedBatchReader.MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(batch + " in " + bytes + " bytes");
         }
     }
@@ -226,12 +226,12 @@ final class SegmentedLog {
             for (var batch : RecordBatches.in(buffer)) {
                 baseOffset = baseOffset < 0 ? batch.baseOffset() : baseOffset;
                 newEpochs = newEpochs.assign(batch.leaderEpoch(), batch.baseOffset());
-                LogOpening.remember(producers, batch, nowMs);
+                RecoveredLog.updateProducerStates(producers, batch, nowMs);
             }
         }
         epochs = newEpochs;
         endOffset = newEndOffset;
-        segmentFactory.prepareNext(active, config);
+        segmentFactory.preallocateNext(active, config);
         return new AppendResult(baseOffset, newEndOffset, bytes, rolled);
     }
 
@@ -239,7 +239,7 @@ final class SegmentedLog {
     /// did.
     private boolean maybeRoll(int bytes, long nowMs) {
         var last = segments.last().orElse(null);
-        if (last != null && LogHeads.hasRoom(last, bytes, config, nowMs)) {
+        if (last != null && ActiveSegmentFactory.hasCapacity(last, bytes, config, nowMs)) {
             return false;
         }
         try {
@@ -270,7 +270,7 @@ final class SegmentedLog {
     private void addPendingSnapshot() {
         var updated = new ArrayList<>(pendingSnapshots);
         updated.removeIf(snapshot -> snapshot.offset() == endOffset);
-        updated.add(new StateFiles.Snapshot(endOffset, producers.encodeSnapshot()));
+        updated.add(new LogStateWriter.ProducerSnapshot(endOffset, producers.encodeSnapshot()));
         pendingSnapshots = List.copyOf(updated);
     }
 
@@ -287,7 +287,7 @@ final class SegmentedLog {
         if (dirty.isEmpty() && durableEndOffset == endOffset) {
             return Optional.empty();
         }
-        var parts = dirty.stream().map(Segment::beginFlush).toList();
+        var parts = dirty.stream().map(LogSegment::beginFlush).toList();
         var scope =
                 new LogFlush.Scope(
                         generation,
@@ -323,11 +323,11 @@ final class SegmentedLog {
         }
         if (error != null) {
             return LogLifecycle.isRetriable(error)
-                    ? new FlushResult.Refused(error)
+                    ? new FlushResult.Rejected(error)
                     : new FlushResult.Failed(lifecycle.fail(error));
         }
-        flush.scope().parts().forEach(part -> part.segment().flushed(part));
-        segmentFactory.flushed(flush.scope().directoryNew());
+        flush.scope().parts().forEach(part -> part.segment().onFlushed(part));
+        segmentFactory.onFlushed(flush.scope().directoryNew());
         var written = flush.scope().snapshots();
         pendingSnapshots =
                 pendingSnapshots.stream().filter(snapshot -> !written.contains(snapshot)).toList();
@@ -336,7 +336,7 @@ final class SegmentedLog {
     }
 
     /// Begins a checkpoint of the start offset that a later truncation or reset supersedes.
-    Optional<StartRecord> beginStartOffsetCheckpoint() {
+    Optional<LogStartCheckpoint> beginStartOffsetCheckpoint() {
         return start.beginCheckpoint(stateFiles, generation);
     }
 
@@ -386,31 +386,32 @@ final class SegmentedLog {
                 // would become part of the new checksum.
                 repairHeaders(target);
             }
-            var point = SegmentReader.findCut(files.context(), target, offset);
+            var point = SegmentReader.findTruncationPoint(files.context(), target, offset);
             beginGeneration(point.offset());
             while (segments.last().filter(s -> s.baseOffset() >= point.offset()).isPresent()) {
                 removeLastSegment();
             }
             if (segments.last().filter(last -> last == target).isPresent()
                     && point.offset() < target.endOffset()) {
-                target.cut(point);
+                target.truncateTo(point);
             }
         }
         var newEndOffset = endOffset;
         epochs = epochs.truncateFromEnd(newEndOffset);
         if (isRetry
-                || producers.truncateTo(newEndOffset) == ProducerStates.Truncation.REBUILD_NEEDED) {
+                || producers.truncateTo(newEndOffset)
+                        == ProducerStates.TruncationResult.REBUILD_NEEDED) {
             producers =
-                    LogOpening.rebuild(
+                    RecoveredLog.rebuildProducerStates(
                             files,
                             segments.all(),
                             ProducerStates.decodeSnapshot(
-                                            start.producerSnapshot(), producers.producersMax())
+                                            start.producerSnapshot(), producers.maxProducers())
                                     .orElseThrow(),
                             newEndOffset,
                             lastAppendMs);
         }
-        files.deleteProducersAbove(newEndOffset);
+        files.deleteProducerSnapshotsAbove(newEndOffset);
         stateFiles.write(generation, epochs, List.of());
         files.syncEntries(segmentFactory.isDirectoryNew());
     }
@@ -424,8 +425,8 @@ final class SegmentedLog {
                 .anyMatch(this::repairHeaders);
     }
 
-    private boolean repairHeaders(Segment segment) {
-        return MendedSegment.mend(
+    private boolean repairHeaders(LogSegment segment) {
+        return SegmentRepair.repair(
                 files, segment, epochs, durableEndOffset, config.indexIntervalBytes());
     }
 
@@ -453,13 +454,15 @@ final class SegmentedLog {
             removeLastSegment();
         }
         segmentFactory.ensureDirectory();
-        files.deleteProducersAbove(-1);
+        files.deleteProducerSnapshotsAbove(-1);
         epochs = newEpochs;
         producers = newProducers;
         var encoded = newProducers.encodeSnapshot();
         start.beginReset(encoded);
         stateFiles.write(
-                generation, newEpochs, List.of(new StateFiles.Snapshot(startOffset, encoded)));
+                generation,
+                newEpochs,
+                List.of(new LogStateWriter.ProducerSnapshot(startOffset, encoded)));
         files.writeLogStart(startOffset);
         files.syncEntries(true);
         start.completeReset(startOffset);
@@ -476,7 +479,7 @@ final class SegmentedLog {
                 pendingSnapshots.stream()
                         .filter(snapshot -> snapshot.offset() <= newEndOffset)
                         .toList();
-        stateFiles.begin(generation);
+        stateFiles.beginGeneration(generation);
         compactionFile.beginGeneration(newEndOffset);
         endOffset = Math.min(endOffset, newEndOffset);
         durableEndOffset = Math.min(durableEndOffset, newEndOffset);
@@ -487,11 +490,11 @@ final class SegmentedLog {
 
     private void removeLastSegment() {
         var last = segments.last().orElseThrow();
-        last.alone(
+        last.runExclusively(
                 () -> {
-                    var renamed = files.renameAway(last.baseOffset());
+                    var renamed = files.renameForDeletion(last.baseOffset());
                     segments = segments.withoutLast();
-                    last.leave(Optional.of(renamed));
+                    last.retire(Optional.of(renamed));
                 });
     }
 
@@ -499,11 +502,11 @@ final class SegmentedLog {
     void removeFirstSegment() {
         var first = segments.all().getFirst();
         try {
-            first.alone(
+            first.runExclusively(
                     () -> {
                         var renamed = files.renameExpired(first.baseOffset());
                         segments = segments.withoutFirst();
-                        first.leave(Optional.of(renamed));
+                        first.retire(Optional.of(renamed));
                     });
         } catch (LogException e) {
             throw lifecycle.failUnlessRetriable(e);
@@ -512,22 +515,22 @@ final class SegmentedLog {
 
     /// Replaces consecutive segments with the one that compaction wrote for them. Any disk error
     /// makes the log fail.
-    void replaceCompactedSegments(CompactionRun.Ready ready) {
+    void replaceCompactedSegments(CompactionTask.PendingSwap ready) {
         var replaced = ready.replaced();
         try {
             // All of them must still be in the log. This is checked before any file is renamed.
             segments.requireAll(replaced);
-            compactionFile.begun();
+            compactionFile.markSwapStarted();
             // From here on, their file names belong to other segments.
-            replaced.forEach(segment -> segment.alone(segment.sidecar()::leave));
-            var compacted = ready.fresh().install(files);
+            replaced.forEach(segment -> segment.runExclusively(segment.sidecar()::retire));
+            var compacted = ready.cleaned().install(files);
             segments = segments.replaced(replaced, compacted);
-            replaced.getFirst().leave(Optional.empty());
+            replaced.getFirst().retire(Optional.empty());
             for (var segment : replaced.subList(1, replaced.size())) {
                 var renamed = files.renameExpired(segment.baseOffset());
-                segment.leave(Optional.of(renamed));
+                segment.retire(Optional.of(renamed));
             }
-            compactionFile.applied();
+            compactionFile.markSwapApplied();
         } catch (LogException e) {
             throw lifecycle.fail(e);
         }
@@ -553,7 +556,7 @@ final class SegmentedLog {
             case FlushResult.Durable _ -> {
                 // Nothing is left to do.
             }
-            case FlushResult.Refused(var cause) -> throw cause;
+            case FlushResult.Rejected(var cause) -> throw cause;
             case FlushResult.Failed(var cause) -> throw cause;
             case FlushResult.Superseded _ -> throw new IllegalStateException("cut while it closed");
         }
@@ -573,25 +576,25 @@ final class SegmentedLog {
     void closeWithoutFlush() {
         lifecycle.markClosed();
         segmentFactory.close();
-        segments.all().forEach(segment -> segment.leave(Optional.empty()));
+        segments.all().forEach(segment -> segment.retire(Optional.empty()));
     }
 
     /// Rewrites the state files and the given retained segments of a closed log, and releases the
     /// segments. A segment that cannot be restored does not stop the others.
     ///
     /// @throws LogException the first failure
-    void restore(List<Segment> lost) {
+    void restore(List<LogSegment> lost) {
         var failures = new ArrayList<LogException>();
         try {
             directory.raiseRecoveryPoint(partition, durableEndOffset);
             files.create();
             files.writeEpochs(epochs);
-            files.writeProducers(start.offset(), start.producerSnapshot());
+            files.writeProducerSnapshot(start.offset(), start.producerSnapshot());
             files.writeLogStart(start.offset());
             files.syncEntries(true);
             for (var segment : lost) {
                 try {
-                    SegmentRestore.restore(files, segment, config.indexIntervalBytes());
+                    SegmentRestorer.restore(files, segment, config.indexIntervalBytes());
                 } catch (LogException e) {
                     failures.add(e);
                 }
@@ -599,7 +602,7 @@ final class SegmentedLog {
         } catch (LogException e) {
             failures.add(e);
         } finally {
-            lost.forEach(Segment::release);
+            lost.forEach(LogSegment::release);
         }
         if (!failures.isEmpty()) {
             // Records may have been acknowledged before their flush.

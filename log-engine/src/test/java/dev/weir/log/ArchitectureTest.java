@@ -21,7 +21,7 @@ class ArchitectureTest {
                     .importPackages("dev.weir.log");
 
     @Test
-    void knowsOnlyTheJdkTheRecordFormatAndItself() {
+    void dependsOnlyOnJdkAndRecordFormat() {
         classes()
                 .should()
                 .onlyDependOnClassesThat()
@@ -37,7 +37,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void reachesFilesOnlyThroughTheDiskPort() {
+    void accessesFilesOnlyThroughDiskInterface() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("dev.weir.log.disk")
@@ -54,7 +54,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void readsNoClock() {
+    void doesNotReadSystemClock() {
         noClasses()
                 .should()
                 .callMethod(System.class, "currentTimeMillis")
@@ -68,13 +68,13 @@ class ArchitectureTest {
     }
 
     @Test
-    void theDiskKnowsNothingAboveIt() {
-        onlyKnows("dev.weir.log.disk", "java..", "org.jspecify.annotations");
+    void diskPackageHasNoUpwardDependencies() {
+        assertOnlyDependsOn("dev.weir.log.disk", "java..", "org.jspecify.annotations");
     }
 
     @Test
-    void smallFilesKnowTheDiskOnly() {
-        onlyKnows(
+    void checkpointPackageDependsOnlyOnDisk() {
+        assertOnlyDependsOn(
                 "dev.weir.log.checkpoint",
                 "dev.weir.log.disk",
                 "java..",
@@ -82,9 +82,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void epochsAndProducersAreFreeOfDisksAndThreads() {
-        onlyKnows("dev.weir.log.epoch", "java.lang..", "java.nio", "java.util..", "org.jspecify..");
-        onlyKnows(
+    void epochAndProducerPackagesUseNoDiskOrThreads() {
+        assertOnlyDependsOn(
+                "dev.weir.log.epoch", "java.lang..", "java.nio", "java.util..", "org.jspecify..");
+        assertOnlyDependsOn(
                 "dev.weir.log.producer",
                 "dev.weir.log.checkpoint",
                 "java.lang..",
@@ -101,7 +102,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void partsDoNotKnowTheWhole() {
+    void subpackagesDoNotDependOnPartitionLog() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage(VALUES)
@@ -114,7 +115,7 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    private static void onlyKnows(String one, String... others) {
+    private static void assertOnlyDependsOn(String one, String... others) {
         var allowed = new String[others.length + 3];
         allowed[0] = one;
         allowed[1] = VALUES;

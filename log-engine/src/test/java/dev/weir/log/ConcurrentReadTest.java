@@ -6,7 +6,7 @@ import static dev.weir.log.LogFixture.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.disk.RealDisk;
-import dev.weir.record.BatchCheck;
+import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatches;
 
@@ -30,8 +30,7 @@ class ConcurrentReadTest {
     @TempDir Path temporary;
 
     @Test
-    void readersSeeWholeValidBatchesInOrderWhileTheWriterRollsFlushesAndTruncates()
-            throws Exception {
+    void readersSeeValidBatchesDuringRollFlushAndTruncation() throws Exception {
         var budgets = new LogDirectoryConfig(1 << 20, 40, 1 << 16, 4, 4 << 10, 64 << 10);
         try (var background = Executors.newFixedThreadPool(2);
                 var readers = Executors.newFixedThreadPool(3)) {
@@ -56,7 +55,7 @@ class ConcurrentReadTest {
             directory.close();
             background.shutdown();
             assertThat(background.awaitTermination(20, TimeUnit.SECONDS)).isTrue();
-            assertThat(directory.preparedBytes()).isZero();
+            assertThat(directory.preallocatedBytes()).isZero();
         }
     }
 
@@ -97,7 +96,7 @@ class ConcurrentReadTest {
                     continue;
                 }
                 var result = log.read(offset, 20_000, limit, mayBlock);
-                if (result instanceof ReadResult.Cold) {
+                if (result instanceof ReadResult.WouldBlock) {
                     result = log.read(offset, 20_000, limit, true);
                 }
                 offset = check(offset, result);
@@ -115,7 +114,7 @@ class ConcurrentReadTest {
         for (var batch : RecordBatches.in(bytes)) {
             assertThat(batch.baseOffset()).isEqualTo(expected);
             assertThat(BatchValidator.checkStored(bytes, batch.position(), 1 << 20))
-                    .isInstanceOf(BatchCheck.Valid.class);
+                    .isInstanceOf(BatchValidationResult.Valid.class);
             expected = batch.nextOffset();
         }
         assertThat(slice.nextOffset()).isEqualTo(expected);

@@ -3,8 +3,8 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.log.LabeledRecords.Label;
 import dev.weir.log.LogModel.Expectation;
-import dev.weir.log.NumberedRecords.Label;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.sim.CrashPolicy;
@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 class CrashPointTest {
 
     private static final int STEPS = 220;
-    private static final int OPERATIONS_MIN = 500;
+    private static final int MIN_OPERATIONS = 500;
     private static final int RANDOM_POLICIES = 4;
     private static final int SECOND_CRASH_EVERY = 101;
 
@@ -36,40 +36,42 @@ class CrashPointTest {
     private long cases;
     private long secondCrashes;
 
-    private LogConfig config = CrashScript.SMALL_SEGMENTS;
+    private LogConfig config = LogCrashWorkload.SMALL_SEGMENTS;
 
     @Test
     @Tag("long")
-    void keepsWhatWasFlushedInventsNothingAndBringsNothingBack() {
-        var small = crashEverywhere(CrashScript.SMALL_SEGMENTS, 1);
-        var alsoSmall = crashEverywhere(CrashScript.SMALL_SEGMENTS, 2);
-        var large = crashEverywhere(CrashScript.MANY_ENTRIES, 3);
-        var unsynced = crashEverywhere(CrashScript.UNSYNCED_SPACE, 1);
+    void recoversFlushedRecordsAfterPowerLossAtEveryOperation() {
+        var small = crashAtEveryOperation(LogCrashWorkload.SMALL_SEGMENTS, 1);
+        var alsoSmall = crashAtEveryOperation(LogCrashWorkload.SMALL_SEGMENTS, 2);
+        var large = crashAtEveryOperation(LogCrashWorkload.MANY_ENTRIES, 3);
+        var unsynced = crashAtEveryOperation(LogCrashWorkload.UNSYNCED_SPACE, 1);
         assertThat(small.removals + alsoSmall.removals + unsynced.removals)
                 .as("removals from the start")
                 .isGreaterThan(5);
-        assertThat(small.cutsAcrossSegments + alsoSmall.cutsAcrossSegments)
+        assertThat(small.truncationsAcrossSegments + alsoSmall.truncationsAcrossSegments)
                 .as("cuts across several segments")
                 .isGreaterThan(5);
-        assertThat(small.cutsAtSegmentBase + alsoSmall.cutsAtSegmentBase)
+        assertThat(small.truncationsAtSegmentBase + alsoSmall.truncationsAtSegmentBase)
                 .as("cuts at a segment's base")
                 .isGreaterThan(5);
-        assertThat(large.cutsInsideSegment).as("cuts inside a large segment").isGreaterThan(5);
+        assertThat(large.truncationsInsideSegment)
+                .as("cuts inside a large segment")
+                .isGreaterThan(5);
         System.out.printf(
                 "crash points: %d disk operations, %d recoveries, %d crashes in a recovery%n",
                 operations, cases, secondCrashes);
     }
 
-    private CrashScript crashEverywhere(LogConfig logConfig, long seed) {
+    private LogCrashWorkload crashAtEveryOperation(LogConfig logConfig, long seed) {
         config = logConfig;
         var disk = new SimulatedDisk();
-        CrashScript.format(disk);
+        LogCrashWorkload.format(disk);
         var formatted = disk.operations();
-        var script = new CrashScript(disk, config, seed);
+        var script = new LogCrashWorkload(disk, config, seed);
         var ends = new HashMap<Path, Long>();
         disk.observe(
                 operation -> {
-                    refuseToWriteTwice(operation, ends);
+                    assertNoOverwrite(operation, ends);
                     crash(disk, script, operation, seed);
                 });
         for (var step = 0; step < STEPS; step++) {
@@ -77,7 +79,7 @@ class CrashPointTest {
         }
         script.close();
         var ran = disk.operations() - formatted;
-        assertThat(ran).as("operations").isGreaterThanOrEqualTo(OPERATIONS_MIN);
+        assertThat(ran).as("operations").isGreaterThanOrEqualTo(MIN_OPERATIONS);
         assertThat(script.supersededFlushes).as("flushes superseded").isPositive();
         assertThat(script.rolls).as("rolls").isGreaterThan(10);
         assertThat(script.restarts).as("restarts").isPositive();
@@ -88,7 +90,7 @@ class CrashPointTest {
 
     /// No byte of a segment is written twice, whatever happened in between: a reader or a socket
     /// may still hold it.
-    private static void refuseToWriteTwice(DiskOperation operation, Map<Path, Long> ends) {
+    private static void assertNoOverwrite(DiskOperation operation, Map<Path, Long> ends) {
         var path = operation.path();
         switch (operation.kind()) {
             case CREATE, RENAME, DELETE -> ends.remove(path);
@@ -105,10 +107,11 @@ class CrashPointTest {
     }
 
     private PartitionLog openLog(LogDirectory directory) {
-        return CrashScript.openLog(directory, config);
+        return LogCrashWorkload.openLog(directory, config);
     }
 
-    private void crash(SimulatedDisk disk, CrashScript script, DiskOperation operation, long seed) {
+    private void crash(
+            SimulatedDisk disk, LogCrashWorkload script, DiskOperation operation, long seed) {
         var expectation = script.model.expectation();
         var policies = new ArrayList<CrashPolicy>();
         policies.add(CrashPolicy.all());
@@ -142,12 +145,12 @@ class CrashPointTest {
         if (number % SECOND_CRASH_EVERY == 0) {
             crashDuringRecovery(disk, policy, expectation);
         }
-        var directory = CrashScript.openDirectory(crashed);
+        var directory = LogCrashWorkload.openDirectory(crashed);
         var log = openLog(directory);
         var exact = check(log, expectation);
 
         // All that was kept is durable when open returned.
-        checkKept(crashed.crashed(CrashPolicy.none()), exact);
+        checkRecovered(crashed.crashed(CrashPolicy.none()), exact);
 
         appendAndCrash(crashed, log, exact, number);
     }
@@ -163,25 +166,25 @@ class CrashPointTest {
     /// @return what it holds, from now on for good
     private static Expectation check(PartitionLog log, Expectation expectation) {
         var start = log.logStartOffset();
-        var kept = NumberedRecords.readAll(log);
-        expectation.check(start, kept);
-        assertThat(log.logEndOffset()).isEqualTo(start + kept.size());
-        assertThat(log.durableEndOffset()).isEqualTo(start + kept.size());
-        checkEpochs(log, kept);
+        var recovered = LabeledRecords.readAll(log);
+        expectation.check(start, recovered);
+        assertThat(log.logEndOffset()).isEqualTo(start + recovered.size());
+        assertThat(log.durableEndOffset()).isEqualTo(start + recovered.size());
+        checkEpochs(log, recovered);
         if (expectation.producerKnown()) {
-            checkSequences(log, kept, expectation);
+            checkSequences(log, recovered, expectation);
         }
-        return expectation.exactly(start, kept);
+        return expectation.exactly(start, recovered);
     }
 
-    private static void checkEpochs(PartitionLog log, List<Label> kept) {
-        if (kept.isEmpty()) {
+    private static void checkEpochs(PartitionLog log, List<Label> recovered) {
+        if (recovered.isEmpty()) {
             return;
         }
-        assertThat(log.latestEpoch()).isEqualTo(kept.getLast().leaderEpoch());
-        for (var i = 1; i <= kept.size(); i++) {
-            var epoch = kept.get(i - 1).leaderEpoch();
-            if (i == kept.size() || kept.get(i).leaderEpoch() != epoch) {
+        assertThat(log.latestEpoch()).isEqualTo(recovered.getLast().leaderEpoch());
+        for (var i = 1; i <= recovered.size(); i++) {
+            var epoch = recovered.get(i - 1).leaderEpoch();
+            if (i == recovered.size() || recovered.get(i).leaderEpoch() != epoch) {
                 assertThat(log.epochs().endOffsetFor(epoch, log.logEndOffset()))
                         .hasValue(new EpochEnd(epoch, log.logStartOffset() + i));
             }
@@ -190,14 +193,15 @@ class CrashPointTest {
 
     /// Each version of the log has a producer of its own, who numbers its records by offset: the
     /// last one goes on at the end, and those whose records are all gone were never there.
-    private static void checkSequences(PartitionLog log, List<Label> kept, Expectation expected) {
+    private static void checkSequences(
+            PartitionLog log, List<Label> recovered, Expectation expected) {
         var end = (int) log.logEndOffset();
-        var isBegunByRemoval = kept.isEmpty() && !expected.removedVersions().isEmpty();
+        var isBegunByRemoval = recovered.isEmpty() && !expected.removedVersions().isEmpty();
         if (end == 0 || isBegunByRemoval) {
             return;
         }
-        var versions = kept.stream().map(Label::version).collect(Collectors.toSet());
-        var last = kept.isEmpty() ? expected.resetVersion() : kept.getLast().version();
+        var versions = recovered.stream().map(Label::version).collect(Collectors.toSet());
+        var last = recovered.isEmpty() ? expected.resetVersion() : recovered.getLast().version();
         assertThat(sequence(log, last, end)).isEqualTo(new SequenceCheck.InOrder());
         assertThat(sequence(log, last, end + 1)).isEqualTo(new SequenceCheck.OutOfOrder(end));
         for (var version = 0; version < expected.versions(); version++) {
@@ -215,14 +219,14 @@ class CrashPointTest {
         return log.producers()
                 .check(
                         producerId,
-                        NumberedRecords.PRODUCER_EPOCH,
+                        LabeledRecords.PRODUCER_EPOCH,
                         baseSequence,
                         1,
-                        CrashScript.NOW_MS);
+                        LogCrashWorkload.NOW_MS);
     }
 
-    private void checkKept(SimulatedDisk disk, Expectation exact) {
-        var directory = CrashScript.openDirectory(disk);
+    private void checkRecovered(SimulatedDisk disk, Expectation exact) {
+        var directory = LogCrashWorkload.openDirectory(disk);
         var log = openLog(directory);
         check(log, exact);
         log.close();
@@ -236,20 +240,20 @@ class CrashPointTest {
         var model = LogModel.recovered(exact);
         for (var i = 0; i < 2; i++) {
             log.append(
-                    NumberedRecords.batch(model.beginAppend(1)),
+                    LabeledRecords.batch(model.beginAppend(1)),
                     model.leaderEpoch(),
-                    CrashScript.NOW_MS);
+                    LogCrashWorkload.NOW_MS);
         }
         var ticket = log.beginFlush().orElseThrow();
         ticket.run();
         assertThat(log.complete(ticket)).isEqualTo(new FlushResult.Durable(model.end()));
         model.durable(model.end());
         log.append(
-                NumberedRecords.batch(model.beginAppend(1)),
+                LabeledRecords.batch(model.beginAppend(1)),
                 model.leaderEpoch(),
-                CrashScript.NOW_MS);
+                LogCrashWorkload.NOW_MS);
         var policy = number % 2 == 0 ? CrashPolicy.none() : CrashPolicy.random(number);
-        var again = CrashScript.openDirectory(disk.crashed(policy));
+        var again = LogCrashWorkload.openDirectory(disk.crashed(policy));
         check(openLog(again), model.expectation());
     }
 
@@ -266,10 +270,11 @@ class CrashPointTest {
                                     CrashPolicy.random(-operation.number()))) {
                         secondCrashes++;
                         var twice = crashed.crashed(second);
-                        var exact = check(openLog(CrashScript.openDirectory(twice)), expectation);
-                        checkKept(twice.crashed(CrashPolicy.none()), exact);
+                        var exact =
+                                check(openLog(LogCrashWorkload.openDirectory(twice)), expectation);
+                        checkRecovered(twice.crashed(CrashPolicy.none()), exact);
                     }
                 });
-        openLog(CrashScript.openDirectory(crashed));
+        openLog(LogCrashWorkload.openDirectory(crashed));
     }
 }

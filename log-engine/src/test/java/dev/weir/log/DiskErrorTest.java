@@ -4,10 +4,10 @@ package dev.weir.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.log.checkpoint.FailedMarker;
+import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
@@ -22,7 +22,7 @@ class DiskErrorTest {
     private static final int STEPS = 160;
 
     @Test
-    void acknowledgesNothingAfterTheFirstErrorAndLosesNothingFromBefore() {
+    void acknowledgesNothingAfterIoErrorAndKeepsEarlierRecords() {
         var operations = countOperations();
         assertThat(operations).isGreaterThan(200);
         for (var failing = 1L; failing <= operations; failing++) {
@@ -33,7 +33,7 @@ class DiskErrorTest {
     private static long countOperations() {
         var disk = formatted();
         var before = disk.operations();
-        var script = new CrashScript(disk, CrashScript.SMALL_SEGMENTS, SEED);
+        var script = new LogCrashWorkload(disk, LogCrashWorkload.SMALL_SEGMENTS, SEED);
         for (var step = 0; step < STEPS; step++) {
             script.step();
         }
@@ -47,14 +47,14 @@ class DiskErrorTest {
         disk.inject(
                 operation -> {
                     if (operation.number() != number) {
-                        return new Fault.None();
+                        return new DiskFault.None();
                     }
                     hit[0] = operation;
-                    return new Fault.IoError();
+                    return new DiskFault.IoError();
                 });
-        CrashScript script;
+        LogCrashWorkload script;
         try {
-            script = new CrashScript(disk, CrashScript.SMALL_SEGMENTS, SEED);
+            script = new LogCrashWorkload(disk, LogCrashWorkload.SMALL_SEGMENTS, SEED);
         } catch (LogException.DiskFailedException e) {
             return; // Nothing had been acknowledged.
         }
@@ -62,31 +62,31 @@ class DiskErrorTest {
         var context = "I/O error at " + hit[0];
         var durable = script.durableEnd();
         assertThat(durable).as(context).isLessThanOrEqualTo(script.model.end());
-        assertThat(script.tryToBeAcknowledged()).as(context).isFalse();
-        assertThat(script.tryToBeAcknowledged()).as(context).isFalse();
+        assertThat(script.tryAppendAndFlush()).as(context).isFalse();
+        assertThat(script.tryAppendAndFlush()).as(context).isFalse();
         assertThat(script.durableEnd()).as(context).isEqualTo(durable);
 
         var expectation = script.model.expectation();
         for (var policy :
                 List.of(CrashPolicy.all(), CrashPolicy.none(), CrashPolicy.random(failing))) {
-            var left = disk.crashed(policy);
-            var marker = CrashScript.DIRECTORY.resolve(FailedMarker.FILE);
-            if (left.exists(marker)) {
-                assertThatThrownBy(() -> CrashScript.openDirectory(left))
-                        .isInstanceOf(LogException.FailedBeforeException.class);
-                left.delete(marker);
+            var crashed = disk.crashed(policy);
+            var marker = LogCrashWorkload.DIRECTORY.resolve(DiskFailureMarker.FILE);
+            if (crashed.exists(marker)) {
+                assertThatThrownBy(() -> LogCrashWorkload.openDirectory(crashed))
+                        .isInstanceOf(LogException.PreviousFailureException.class);
+                crashed.delete(marker);
             }
-            var after = CrashScript.openDirectory(left);
+            var after = LogCrashWorkload.openDirectory(crashed);
             try {
-                var log = CrashScript.openLog(after, CrashScript.SMALL_SEGMENTS);
-                expectation.check(log.logStartOffset(), NumberedRecords.readAll(log));
+                var log = LogCrashWorkload.openLog(after, LogCrashWorkload.SMALL_SEGMENTS);
+                expectation.check(log.logStartOffset(), LabeledRecords.readAll(log));
             } catch (LogException | AssertionError e) {
                 throw new AssertionError(context + ", " + policy, e);
             }
         }
     }
 
-    private static void run(CrashScript script) {
+    private static void run(LogCrashWorkload script) {
         try {
             for (var step = 0; step < STEPS; step++) {
                 script.step();
@@ -98,7 +98,7 @@ class DiskErrorTest {
 
     private static SimulatedDisk formatted() {
         var disk = new SimulatedDisk();
-        CrashScript.format(disk);
+        LogCrashWorkload.format(disk);
         return disk;
     }
 }

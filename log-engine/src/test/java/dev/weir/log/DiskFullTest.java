@@ -4,7 +4,7 @@ package dev.weir.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.log.NumberedRecords.Label;
+import dev.weir.log.LabeledRecords.Label;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -20,23 +20,23 @@ class DiskFullTest {
     private static final int FIRST_LIMIT = 500;
     private static final int LAST_LIMIT = 14_000;
     private static final int LIMIT_STEP = 137;
-    private static final int APPENDS_MAX = 200;
+    private static final int MAX_APPENDS = 200;
 
     private final List<Label> appended = new ArrayList<>();
 
     @Test
-    void anAppendThatFindsNoRoomLeavesTheLogAsItWas() {
+    void appendOnFullDiskLeavesLogUnchanged() {
         for (var limit = FIRST_LIMIT; limit < LAST_LIMIT; limit += LIMIT_STEP) {
             appended.clear();
             var disk = new SimulatedDisk();
-            CrashScript.format(disk);
-            var directory = CrashScript.openDirectory(disk);
-            var log = CrashScript.openLog(directory, CrashScript.SMALL_SEGMENTS);
+            LogCrashWorkload.format(disk);
+            var directory = LogCrashWorkload.openDirectory(disk);
+            var log = LogCrashWorkload.openLog(directory, LogCrashWorkload.SMALL_SEGMENTS);
             disk.limitTo(limit);
             appendUntilFull(log);
 
             assertThat(log.logEndOffset()).as("limit %d", limit).isEqualTo(appended.size());
-            assertThat(NumberedRecords.readAll(log)).isEqualTo(appended);
+            assertThat(LabeledRecords.readAll(log)).isEqualTo(appended);
             assertThat(log.failure()).isEmpty();
             assertThat(directory.failure()).isEmpty();
             assertThatThrownBy(() -> appendUntilFull(log, 1))
@@ -51,21 +51,21 @@ class DiskFullTest {
     }
 
     private void checkAfterCrash(SimulatedDisk disk) {
-        var again = CrashScript.openDirectory(disk.crashed(CrashPolicy.none()));
-        var log = CrashScript.openLog(again, CrashScript.SMALL_SEGMENTS);
-        assertThat(NumberedRecords.readAll(log)).isEqualTo(appended);
+        var again = LogCrashWorkload.openDirectory(disk.crashed(CrashPolicy.none()));
+        var log = LogCrashWorkload.openLog(again, LogCrashWorkload.SMALL_SEGMENTS);
+        assertThat(LabeledRecords.readAll(log)).isEqualTo(appended);
         again.close();
     }
 
     private void appendUntilFull(PartitionLog log) {
-        assertThatThrownBy(() -> appendUntilFull(log, APPENDS_MAX))
+        assertThatThrownBy(() -> appendUntilFull(log, MAX_APPENDS))
                 .isInstanceOf(LogException.DiskFullException.class);
     }
 
     private void appendUntilFull(PartitionLog log, int appends) {
         for (var i = 0; i < appends; i++) {
             var label = new Label(log.logEndOffset(), 0, 0);
-            log.append(NumberedRecords.batch(List.of(label)), 0, CrashScript.NOW_MS);
+            log.append(LabeledRecords.batch(List.of(label)), 0, LogCrashWorkload.NOW_MS);
             appended.add(label);
             if (i % 5 == 4) {
                 flush(log);
@@ -80,7 +80,7 @@ class DiskFullTest {
                             ticket.run();
                             assertThat(log.complete(ticket))
                                     .isInstanceOfAny(
-                                            FlushResult.Durable.class, FlushResult.Refused.class);
+                                            FlushResult.Durable.class, FlushResult.Rejected.class);
                         });
     }
 }

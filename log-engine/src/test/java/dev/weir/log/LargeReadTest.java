@@ -47,56 +47,56 @@ class LargeReadTest {
 
     /// Who may not wait for a disk is sent to somebody who may: to say where a damaged batch ends
     /// takes a look at the file.
-    private void assertThatTheDamageIsSeen() {
+    private void assertCorruptionDetected() {
         assertThat(log.read(0, LARGE, log.logEndOffset(), false))
-                .isInstanceOf(ReadResult.Cold.class);
+                .isInstanceOf(ReadResult.WouldBlock.class);
         assertThatThrownBy(() -> read(true)).isInstanceOf(LogException.CorruptLogException.class);
     }
 
     /// Changes a byte in the middle of the stored batch.
-    private void damage() {
+    private void corrupt() {
         try (var file = disk.open(segment)) {
             file.write(LARGE / 2, ByteBuffer.wrap(new byte[] {'?'}));
         }
     }
 
     @Test
-    void aLargeAnswerIsCheckedThoughItWasWrittenAMomentAgo() {
+    void largeReadVerifiesRecentlyWrittenData() {
         read().release();
 
-        damage();
+        corrupt();
 
-        assertThatTheDamageIsSeen();
+        assertCorruptionDetected();
     }
 
     @Test
-    void whatIsLentOfASealedSegmentWasCheckedToo() {
+    void mappedReadOfSealedSegmentIsVerified() {
         log.append(LogFixture.batch("y", 1), 0, 0);
         var held = new ArrayList<LogSlice>();
         for (var i = 0; i < 40; i++) {
             held.add(read());
         }
 
-        damage();
+        corrupt();
 
         assertThat(held.getFirst().buffer().get(LARGE / 2)).isEqualTo((byte) 'x');
         assertThat(held.getLast().buffer().get(LARGE / 2)).isEqualTo((byte) '?');
-        assertThatTheDamageIsSeen();
+        assertCorruptionDetected();
         held.forEach(LogSlice::release);
     }
 
     @Test
-    void slowReadersHoldMappedPagesOnceTheyHoldEnoughMemory() {
+    void slowReadersGetMappedPagesWhenBufferPoolIsFull() {
         var held = new ArrayList<LogSlice>();
         for (var i = 0; i < 40; i++) {
             held.add(read());
         }
 
-        damage();
+        corrupt();
 
         assertThat(held.getFirst().buffer().get(LARGE / 2)).isEqualTo((byte) 'x');
         assertThat(held.getLast().buffer().get(LARGE / 2)).isEqualTo((byte) '?');
         held.forEach(LogSlice::release);
-        assertThatTheDamageIsSeen();
+        assertCorruptionDetected();
     }
 }

@@ -3,7 +3,7 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.log.compaction.Compaction;
+import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
@@ -23,26 +23,26 @@ class LogCompactionTest {
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private final LogFixture fixture = LogFixture.formatted(disk, Path.of("/data"));
-    private final KeyedLog keyed = new KeyedLog(fixture.open());
+    private final CompactedLogFixture keyed = new CompactedLogFixture(fixture.open());
 
     private void fill(int records, int keys, long seed) {
         var random = new SplittableRandom(seed);
         for (var i = 0; i < records; i++) {
-            var isDeletion = random.nextInt(8) == 0;
-            keyed.put("k" + random.nextInt(keys), isDeletion ? null : seed + "-" + i);
+            var isTombstone = random.nextInt(8) == 0;
+            keyed.put("k" + random.nextInt(keys), isTombstone ? null : seed + "-" + i);
         }
         keyed.flush();
     }
 
     @Test
-    void keepsTheLastValueOfEachKey() {
+    void keepsLatestValueOfEachKey() {
         fill(300, 10, 1);
         var end = keyed.log.logEndOffset();
         var sizeBytes = keyed.log.sizeBytes();
 
         assertThat(keyed.compact(5_000)).isGreaterThan(200);
 
-        assertThat(KeyedLog.table(keyed.log)).isEqualTo(keyed.expected());
+        assertThat(CompactedLogFixture.materialize(keyed.log)).isEqualTo(keyed.expected());
         assertThat(keyed.log.logEndOffset()).isEqualTo(end);
         assertThat(keyed.log.sizeBytes()).isLessThan(sizeBytes / 4);
         assertThat(keyed.compact(5_000)).as("nothing new").isEqualTo(-1);
@@ -67,14 +67,14 @@ class LogCompactionTest {
         keyed.flush();
         for (var policy : POLICIES) {
             var restarted = LogFixture.log(fixture.on(disk.crashed(policy)).open());
-            assertThat(KeyedLog.records(restarted))
+            assertThat(CompactedLogFixture.records(restarted))
                     .extracting(record -> record.getValue())
                     .containsExactly("2", "3");
         }
     }
 
     @Test
-    void maxLagCompactsALogOfWhichLittleIsNew() {
+    void maxLagCompactsLogBelowDirtyRatio() {
         for (var i = 0; i < 200; i++) {
             keyed.put("k" + i, "old");
         }
@@ -105,44 +105,47 @@ class LogCompactionTest {
     }
 
     private void useLags(long minMs, long maxMs) {
-        var compaction = new Compaction(true, KeyedLog.TOMBSTONE_MS, minMs, maxMs);
+        var compaction = new CompactionConfig(true, CompactedLogFixture.TOMBSTONE_MS, minMs, maxMs);
         keyed.log.configure(
-                new LogConfig(1_500, 1L << 40, 300, true, Retention.FOREVER, compaction));
+                new LogConfig(1_500, 1L << 40, 300, true, RetentionPolicy.FOREVER, compaction));
     }
 
     @Test
-    void goesOnWithWhatCameSinceAndAfterARestart() {
+    void compactsIncrementallyAndSurvivesRestart() {
         for (var round = 0; round < 6; round++) {
             fill(200, 20, round);
             assertThat(keyed.compact(5_000 + round)).isPositive();
-            assertThat(KeyedLog.table(keyed.log)).isEqualTo(keyed.expected());
+            assertThat(CompactedLogFixture.materialize(keyed.log)).isEqualTo(keyed.expected());
         }
         var restarted = LogFixture.log(fixture.on(disk.crashed(CrashPolicy.none())).open());
-        assertThat(KeyedLog.table(restarted)).isEqualTo(keyed.expected());
+        assertThat(CompactedLogFixture.materialize(restarted)).isEqualTo(keyed.expected());
         assertThat(restarted.logEndOffset()).isEqualTo(keyed.log.logEndOffset());
     }
 
     @Test
-    void aDeletionIsSeenForItsTimeAndThenGoes() {
+    void removesTombstoneAfterDeleteRetention() {
         keyed.put("a", "1");
         keyed.put("a", null);
         fill(60, 3, 1);
 
         keyed.compact(10_000);
-        assertThat(KeyedLog.records(keyed.log)).anyMatch(record -> "a".equals(record.getKey()));
+        assertThat(CompactedLogFixture.records(keyed.log))
+                .anyMatch(record -> "a".equals(record.getKey()));
 
         fill(60, 3, 2);
-        keyed.compact(10_000 + KeyedLog.TOMBSTONE_MS - 1);
-        assertThat(KeyedLog.records(keyed.log)).anyMatch(record -> "a".equals(record.getKey()));
+        keyed.compact(10_000 + CompactedLogFixture.TOMBSTONE_MS - 1);
+        assertThat(CompactedLogFixture.records(keyed.log))
+                .anyMatch(record -> "a".equals(record.getKey()));
 
         fill(120, 3, 3);
-        keyed.compact(10_000 + KeyedLog.TOMBSTONE_MS);
-        assertThat(KeyedLog.records(keyed.log)).noneMatch(record -> "a".equals(record.getKey()));
-        assertThat(KeyedLog.table(keyed.log)).isEqualTo(keyed.expected());
+        keyed.compact(10_000 + CompactedLogFixture.TOMBSTONE_MS);
+        assertThat(CompactedLogFixture.records(keyed.log))
+                .noneMatch(record -> "a".equals(record.getKey()));
+        assertThat(CompactedLogFixture.materialize(keyed.log)).isEqualTo(keyed.expected());
     }
 
     @Test
-    void appendsAndReadersGoOnBesideIt() {
+    void appendsAndReadsContinueDuringCompaction() {
         fill(200, 10, 1);
         var slice = ((ReadResult.Batches) keyed.log.read(0, 500, 100, true)).slice();
         var before = LogFixture.copy(slice.buffer());
@@ -161,11 +164,11 @@ class LogCompactionTest {
 
         assertThat(slice.buffer()).isEqualTo(before);
         slice.release();
-        assertThat(KeyedLog.table(keyed.log)).isEqualTo(keyed.expected());
+        assertThat(CompactedLogFixture.materialize(keyed.log)).isEqualTo(keyed.expected());
     }
 
     @Test
-    void aCutEndsItAndLeavesTheOldSegments() {
+    void truncationAbortsCompactionAndKeepsOldSegments() {
         fill(200, 10, 1);
         var run =
                 keyed.log
@@ -175,18 +178,18 @@ class LogCompactionTest {
         run.run();
 
         keyed.log.truncateTo(keyed.log.logEndOffset() - 1);
-        var before = KeyedLog.records(keyed.log);
+        var before = CompactedLogFixture.records(keyed.log);
         keyed.finish(run);
 
-        assertThat(KeyedLog.records(keyed.log)).isEqualTo(before);
+        assertThat(CompactedLogFixture.records(keyed.log)).isEqualTo(before);
         assertThat(disk.list(fixture.partitionPath()))
                 .noneMatch(path -> path.toString().contains(".cleaned"));
         var restarted = LogFixture.log(fixture.on(disk.crashed(CrashPolicy.none())).open());
-        assertThat(KeyedLog.records(restarted)).isEqualTo(before);
+        assertThat(CompactedLogFixture.records(restarted)).isEqualTo(before);
     }
 
     @Test
-    void epochsBeginWhereTheyBeganForWhoOnlyReadsTheLog() {
+    void followerDerivesSameEpochsFromCompactedLog() {
         for (var epoch = 0; epoch < 8; epoch++) {
             keyed.leaderEpoch = epoch;
             fill(25, 2, epoch);
@@ -203,9 +206,9 @@ class LogCompactionTest {
     }
 
     @Test
-    void producersAreStillKnownToWhoOnlyReadsTheLog() {
+    void followerDerivesProducerStateFromCompactedLog() {
         keyed.put("first", "stays");
-        keyed.putAs(7, 0, "k0", "replaced later");
+        keyed.putIdempotent(7, 0, "k0", "replaced later");
         fill(200, 10, 1);
         keyed.compact(5_000);
 
@@ -218,13 +221,14 @@ class LogCompactionTest {
         assertThat(follower.logEndOffset()).isEqualTo(keyed.log.logEndOffset());
         assertThat(follower.checkSequence(7, (short) 0, 1, 1, 0))
                 .isEqualTo(new SequenceCheck.InOrder());
-        assertThat(KeyedLog.table(follower)).containsAllEntriesOf(keyed.expected());
+        assertThat(CompactedLogFixture.materialize(follower))
+                .containsAllEntriesOf(keyed.expected());
     }
 
     /// Power is lost after each disk operation of a pass: what is left is a log with all its keys,
     /// which can be compacted again.
     @Test
-    void aCrashAtAnyMomentLosesNoKey() {
+    void crashAtAnyOperationLosesNoKey() {
         fill(150, 6, 1);
         keyed.compact(5_000);
         fill(150, 9, 2);
@@ -247,10 +251,14 @@ class LogCompactionTest {
     private void crash(
             CrashPolicy policy, DiskOperation operation, Map<String, String> expected, long end) {
         var crashed = fixture.on(disk.crashed(policy));
-        var after = new KeyedLog(crashed.open());
+        var after = new CompactedLogFixture(crashed.open());
         assertThat(after.log.logEndOffset()).as("%s, %s", operation, policy).isEqualTo(end);
-        assertThat(KeyedLog.table(after.log)).as("%s, %s", operation, policy).isEqualTo(expected);
+        assertThat(CompactedLogFixture.materialize(after.log))
+                .as("%s, %s", operation, policy)
+                .isEqualTo(expected);
         after.compact(7_000);
-        assertThat(KeyedLog.table(after.log)).as("%s, %s", operation, policy).isEqualTo(expected);
+        assertThat(CompactedLogFixture.materialize(after.log))
+                .as("%s, %s", operation, policy)
+                .isEqualTo(expected);
     }
 }

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.recovery.SetAsideLogs;
-import dev.weir.log.segment.SegmentFileName;
+import dev.weir.log.recovery.QuarantinedLogs;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -43,7 +43,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void belongsToOneOpenerAtATime() {
+    void rejectsSecondOpenWhileLocked() {
         var directory = fixture.open();
 
         assertThatThrownBy(fixture::open).isInstanceOf(LogException.DirectoryLockedException.class);
@@ -52,7 +52,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void refusesADirectoryThatWasNeverFormattedAndFreesItsLock() {
+    void rejectsUnformattedDirectoryAndReleasesLock() {
         disk.createDirectories(Path.of("/empty"));
 
         for (var attempt = 0; attempt < 2; attempt++) {
@@ -68,12 +68,12 @@ class LogDirectoryTest {
     }
 
     @Test
-    void knowsItsIdentity() {
+    void readsDirectoryId() {
         assertThat(fixture.open().directoryId()).isEqualTo(LogFixture.DIRECTORY_ID);
     }
 
     @Test
-    void listsPartitionsThatHaveRecordsAndNothingElse() {
+    void listsOnlyPartitionsWithRecords() {
         var directory = fixture.open();
         open(directory, 2).append(batch("a", 1), 0, 0);
         open(directory, 1).append(batch("a", 1), 0, 0);
@@ -84,7 +84,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void refusesToOpenALogTwice() {
+    void rejectsOpeningLogTwice() {
         var directory = fixture.open();
         var log = open(directory, 1);
 
@@ -94,7 +94,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aDeletedPartitionIsGoneAtOnceAndForGood() {
+    void partitionDeletionIsImmediateAndDurable() {
         var background = new ArrayDeque<Runnable>();
         var directory = fixture.open(LogFixture.BUDGETS, background::add);
         var log = open(directory, 1);
@@ -115,7 +115,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aFileForTheNextSegmentThatComesTooLateGivesItsSpaceBack() {
+    void latePreallocatedFileReleasesItsSpace() {
         var background = new ArrayDeque<Runnable>();
         var directory = fixture.open(LogFixture.BUDGETS, background::add);
         var log = open(directory, 1);
@@ -129,13 +129,13 @@ class LogDirectoryTest {
         directory.close();
         drain(background);
 
-        assertThat(directory.preparedBytes()).isZero();
+        assertThat(directory.preallocatedBytes()).isZero();
         assertThat(disk.list(DATA.resolve(partition(1).directoryName())))
-                .noneMatch(path -> path.toString().endsWith(SegmentFileName.PREPARED));
+                .noneMatch(path -> path.toString().endsWith(SegmentFileNames.PREALLOCATED));
     }
 
     @Test
-    void finishesADeletionThatACrashInterrupted() {
+    void completesDeletionInterruptedByCrash() {
         var directory = fixture.open(LogFixture.BUDGETS, new ArrayDeque<Runnable>()::add);
         open(directory, 1).append(batch("a", 1), 0, 0);
         directory.delete(partition(1));
@@ -147,12 +147,12 @@ class LogDirectoryTest {
     }
 
     @Test
-    void deletingWhatIsNotThereDoesNothing() {
+    void deletingUnknownPartitionDoesNothing() {
         fixture.open().delete(partition(5));
     }
 
     @Test
-    void aPartitionThatComesBackAfterItsDeletionBeginsEmpty() {
+    void recreatedPartitionStartsEmpty() {
         var directory = fixture.open();
         open(directory, 1).append(batch("a", 3), 0, 0);
         directory.delete(partition(1));
@@ -165,29 +165,29 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aLogThatIsSetAsideIsKeptForAWeekAndItsPartitionBeginsEmpty() {
+    void quarantinedLogIsRetainedAndPartitionStartsEmpty() {
         var directory = fixture.open();
-        var damaged = open(directory, 1);
-        damaged.append(batch("a", 3), 0, 0);
-        damaged.close();
+        var corrupt = open(directory, 1);
+        corrupt.append(batch("a", 3), 0, 0);
+        corrupt.close();
         directory.checkpoint();
 
-        var aside = directory.setAside(partition(1), 1_000);
+        var quarantined = directory.quarantineLog(partition(1), 1_000);
 
         assertThat(directory.partitions()).isEmpty();
         assertThat(open(directory, 1).logEndOffset()).isZero();
-        directory.quarantine().removeDue(1_000 + SetAsideLogs.KEPT_MS, _ -> false);
-        assertThat(disk.isDirectory(aside)).isTrue();
-        assertThat(disk.list(aside)).isNotEmpty();
-        directory.quarantine().removeDue(1_001 + SetAsideLogs.KEPT_MS, _ -> true);
-        assertThat(disk.isDirectory(aside)).as("until the replica is refilled").isTrue();
-        directory.quarantine().refilled(partition(1));
-        directory.quarantine().removeDue(1_001 + SetAsideLogs.KEPT_MS, _ -> true);
-        assertThat(disk.isDirectory(aside)).isFalse();
+        directory.quarantine().deleteExpired(1_000 + QuarantinedLogs.RETENTION_MS, _ -> false);
+        assertThat(disk.isDirectory(quarantined)).isTrue();
+        assertThat(disk.list(quarantined)).isNotEmpty();
+        directory.quarantine().deleteExpired(1_001 + QuarantinedLogs.RETENTION_MS, _ -> true);
+        assertThat(disk.isDirectory(quarantined)).as("until the replica is refilled").isTrue();
+        directory.quarantine().markRefilled(partition(1));
+        directory.quarantine().deleteExpired(1_001 + QuarantinedLogs.RETENTION_MS, _ -> true);
+        assertThat(disk.isDirectory(quarantined)).isFalse();
     }
 
     @Test
-    void recoveryPointsFollowDurableEndsAndNeverRunAhead() {
+    void recoveryPointNeverExceedsDurableEndOffset() {
         var directory = fixture.open();
         var log = open(directory, 1);
         log.append(batch("a", 1), 0, 0);
@@ -202,11 +202,11 @@ class LogDirectoryTest {
 
     private long recoveryPointAfterACrash() {
         var after = fixture.on(disk.crashed(CrashPolicy.none())).open();
-        return open(after, 1).recovery().recoveryPoint();
+        return open(after, 1).recoveryReport().recoveryPoint();
     }
 
     @Test
-    void remembersTheDurableEndsOfClosedLogs() {
+    void checkpointsDurableEndOffsetsOfClosedLogs() {
         var directory = fixture.open();
         var log = open(directory, 1);
         log.append(batch("a", 4), 0, 0);
@@ -217,7 +217,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void namesPartitionsByTopicIdOnly() {
+    void partitionDirectoryNameUsesTopicId() {
         var id = new TopicIdPartition(new UUID(1, 2), 3);
 
         assertThat(id.directoryName()).isEqualTo("00000000-0000-0001-0000-000000000002-3");

@@ -2,7 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
@@ -38,7 +38,7 @@ public final class LogFixture {
 
     public static LogFixture formatted(Disk disk, Path path) {
         disk.createDirectories(path);
-        new DirectoryIdentity(new UUID(5, 5), 1, DIRECTORY_ID).writeTo(disk, path);
+        new LogDirectoryIdentity(new UUID(5, 5), 1, DIRECTORY_ID).writeTo(disk, path);
         disk.syncDirectory(path);
         for (var parent = path.getParent(); parent != null; parent = parent.getParent()) {
             disk.syncDirectory(parent);

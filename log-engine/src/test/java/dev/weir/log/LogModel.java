@@ -3,7 +3,7 @@ package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.log.NumberedRecords.Label;
+import dev.weir.log.LabeledRecords.Label;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +19,11 @@ final class LogModel {
     private final TreeSet<Long> batchBases = new TreeSet<>();
     private long start;
     private long durableEnd;
-    private long cutUnderWay = Long.MAX_VALUE;
-    private long resetUnderWay = NO_RESET;
+    private long pendingTruncation = Long.MAX_VALUE;
+    private long pendingReset = NO_RESET;
     private int version;
     private int resetVersion = -1;
-    private long removalUnderWay = NO_RESET;
+    private long pendingRemoval = NO_RESET;
     private Set<Integer> removedVersions = Set.of();
     private boolean producerKnown = true;
     private int leaderEpoch;
@@ -52,11 +52,11 @@ final class LogModel {
             boolean producerKnown) {
 
         /// The log as it was kept once, which must not change any more.
-        Expectation exactly(long logStart, List<Label> kept) {
+        Expectation exactly(long logStart, List<Label> recovered) {
             return new Expectation(
                     logStart,
-                    logStart + kept.size(),
-                    kept,
+                    logStart + recovered.size(),
+                    recovered,
                     NO_RESET,
                     versions,
                     resetVersion,
@@ -66,32 +66,33 @@ final class LogModel {
         }
 
         /// Judges what a recovery kept.
-        void check(long logStart, List<Label> kept) {
-            if (resetTo != NO_RESET && logStart == resetTo && kept.isEmpty()) {
+        void check(long logStart, List<Label> recovered) {
+            if (resetTo != NO_RESET && logStart == resetTo && recovered.isEmpty()) {
                 return;
             }
             var first = logStart == removedTo ? removedTo : start;
             assertThat(logStart).as("log start").isEqualTo(first);
-            assertThat(first + kept.size())
+            assertThat(first + recovered.size())
                     .as("end of what was kept")
                     .isBetween(mandatoryEnd, start + allowed.size());
             var skipped = (int) (first - start);
-            assertThat(kept).isEqualTo(allowed.subList(skipped, skipped + kept.size()));
+            assertThat(recovered).isEqualTo(allowed.subList(skipped, skipped + recovered.size()));
         }
     }
 
     Expectation expectation() {
-        var mandatoryEnd = resetUnderWay == NO_RESET ? Math.min(durableEnd, cutUnderWay) : start;
+        var mandatoryEnd =
+                pendingReset == NO_RESET ? Math.min(durableEnd, pendingTruncation) : start;
         return new Expectation(
                 start,
                 mandatoryEnd,
                 List.copyOf(labels),
-                resetUnderWay,
+                pendingReset,
                 version + 1,
                 resetVersion,
-                removalUnderWay,
+                pendingRemoval,
                 removedVersions,
-                producerKnown && resetUnderWay == NO_RESET);
+                producerKnown && pendingReset == NO_RESET);
     }
 
     long start() {
@@ -142,36 +143,36 @@ final class LogModel {
 
     /// Notes a cut that is about to be made, and says where the log will end: batches go as a
     /// whole.
-    long beginCut(long offset) {
+    long beginTruncation(long offset) {
         if (offset < end()) {
-            cutUnderWay = batchBases.floor(offset);
-            return cutUnderWay;
+            pendingTruncation = batchBases.floor(offset);
+            return pendingTruncation;
         }
         return end();
     }
 
-    void endCut() {
-        if (cutUnderWay < end()) {
-            labels.subList((int) (cutUnderWay - start), labels.size()).clear();
-            batchBases.tailSet(cutUnderWay).clear();
-            durableEnd = Math.min(durableEnd, cutUnderWay);
+    void endTruncation() {
+        if (pendingTruncation < end()) {
+            labels.subList((int) (pendingTruncation - start), labels.size()).clear();
+            batchBases.tailSet(pendingTruncation).clear();
+            durableEnd = Math.min(durableEnd, pendingTruncation);
             version++;
             leaderEpoch++;
         }
-        cutUnderWay = Long.MAX_VALUE;
+        pendingTruncation = Long.MAX_VALUE;
     }
 
     /// Notes that the log is about to be emptied and begun anew at an offset.
     void beginReset(long offset) {
-        resetUnderWay = offset;
+        pendingReset = offset;
     }
 
     void endReset() {
         labels.clear();
         batchBases.clear();
-        start = resetUnderWay;
+        start = pendingReset;
         durableEnd = start;
-        resetUnderWay = NO_RESET;
+        pendingReset = NO_RESET;
         resetVersion = version;
         removedVersions = Set.of();
         version++;
@@ -180,17 +181,17 @@ final class LogModel {
 
     /// Notes that the log is about to begin at a later batch.
     void beginRemoval(long offset) {
-        removalUnderWay = offset;
+        pendingRemoval = offset;
         var versions = new TreeSet<>(removedVersions);
         labels.subList(0, (int) (offset - start)).forEach(label -> versions.add(label.version()));
         removedVersions = Set.copyOf(versions);
     }
 
     void endRemoval() {
-        labels.subList(0, (int) (removalUnderWay - start)).clear();
-        batchBases.headSet(removalUnderWay).clear();
-        start = removalUnderWay;
-        removalUnderWay = NO_RESET;
+        labels.subList(0, (int) (pendingRemoval - start)).clear();
+        batchBases.headSet(pendingRemoval).clear();
+        start = pendingRemoval;
+        pendingRemoval = NO_RESET;
     }
 
     /// A log that was recovered: what it kept is all there is, and durable.

@@ -10,7 +10,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
-import dev.weir.log.segment.SegmentFileName;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -27,7 +27,7 @@ import java.util.UUID;
 class LogRecoveryTest {
 
     /// Of a batch, the second of its bytes.
-    private static final int LENGTH_AT = 9;
+    private static final int LENGTH_OFFSET = 9;
 
     private static final int BATCH_BYTES = batch("aa", 1).remaining();
 
@@ -62,7 +62,7 @@ class LogRecoveryTest {
     }
 
     private Path file(long base, String suffix) {
-        return fixture.partitionPath().resolve(SegmentFileName.of(base, suffix));
+        return fixture.partitionPath().resolve(SegmentFileNames.of(base, suffix));
     }
 
     private void overwrite(Path path, long position, byte... bytes) {
@@ -72,7 +72,7 @@ class LogRecoveryTest {
     }
 
     private List<String> rules() {
-        return log.recovery().findings().stream().map(RecoveryReport.Finding::rule).toList();
+        return log.recoveryReport().findings().stream().map(RecoveryReport.Finding::rule).toList();
     }
 
     private void expectRecords(long count) {
@@ -85,7 +85,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void keepsAHeadThatWasNotFlushedAndMakesItDurable() {
+    void keepsUnflushedActiveSegmentAndMakesItDurable() {
         appendRecords(30);
         // The process dies, the machine does not: nothing is lost, and nothing is durable.
         directory.close();
@@ -101,10 +101,10 @@ class LogRecoveryTest {
     }
 
     @Test
-    void cutsATornTail() {
+    void truncatesTornTail() {
         appendRecords(5);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 5L * BATCH_BYTES, new byte[] {1, 2, 3});
+        overwrite(file(0, SegmentFileNames.LOG), 5L * BATCH_BYTES, new byte[] {1, 2, 3});
         reopen();
 
         assertThat(rules()).containsExactly("CUT_TORN_TAIL");
@@ -112,12 +112,12 @@ class LogRecoveryTest {
     }
 
     @Test
-    void whatARefusedWriteLeftBehindALowerSegmentCutsNothingAbove() {
+    void failedWriteInEarlierSegmentTruncatesNothing() {
         appendRecords(60);
         var end = log.segments().getFirst().endOffset();
         assertThat(log.segments()).hasSizeGreaterThan(2);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), end * BATCH_BYTES, new byte[] {1, 2, 3});
+        overwrite(file(0, SegmentFileNames.LOG), end * BATCH_BYTES, new byte[] {1, 2, 3});
         reopen();
 
         assertThat(rules()).containsOnly("WHOLE_HEAD");
@@ -125,10 +125,10 @@ class LogRecoveryTest {
     }
 
     @Test
-    void cutsAtABatchWithAWrongCrcThatWasNeverDurable() {
+    void truncatesAtNonDurableBatchWithBadCrc() {
         appendRecords(5);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 4L * BATCH_BYTES - 1, (byte) 99);
+        overwrite(file(0, SegmentFileNames.LOG), 4L * BATCH_BYTES - 1, (byte) 99);
         reopen();
 
         assertThat(rules()).containsExactly("CUT_BAD_CRC");
@@ -136,15 +136,15 @@ class LogRecoveryTest {
     }
 
     @Test
-    void neverWritesOverATornTail() {
+    void neverOverwritesTornTail() {
         appendRecords(5);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 5L * BATCH_BYTES, new byte[] {1, 2, 3});
+        overwrite(file(0, SegmentFileNames.LOG), 5L * BATCH_BYTES, new byte[] {1, 2, 3});
         reopen();
         log.append(batch("on", 1), 9, 0);
 
         assertThat(log.segments()).extracting(SegmentInfo::baseOffset).containsExactly(0L, 5L);
-        try (var segment = disk.open(file(0, SegmentFileName.LOG))) {
+        try (var segment = disk.open(file(0, SegmentFileNames.LOG))) {
             var tail = ByteBuffer.allocate(3);
             segment.read(5L * BATCH_BYTES, tail);
             assertThat(tail.array()).containsExactly(1, 2, 3);
@@ -152,14 +152,14 @@ class LogRecoveryTest {
     }
 
     @Test
-    void refusesDamageToBytesThatHadBeenDurableAndChangesNothing() {
+    void rejectsCorruptDurableBytesWithoutModifyingFiles() {
         appendRecords(5);
         LogFixture.flush(log);
         directory.checkpoint();
         appendRecords(2);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 2L * BATCH_BYTES + LENGTH_AT, (byte) 99);
-        disk.delete(file(0, SegmentFileName.SIDECAR));
+        overwrite(file(0, SegmentFileNames.LOG), 2L * BATCH_BYTES + LENGTH_OFFSET, (byte) 99);
+        disk.delete(file(0, SegmentFileNames.SIDECAR));
         var before = disk.list(fixture.partitionPath());
 
         assertThatThrownBy(this::reopen)
@@ -169,12 +169,12 @@ class LogRecoveryTest {
     }
 
     @Test
-    void opensWithABatchThatIsDamagedAmongDurableOnesAndGivesOutTheOthers() {
+    void opensWithCorruptDurableBatchAndServesOthers() {
         appendRecords(5);
         LogFixture.flush(log);
         directory.checkpoint();
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 3L * BATCH_BYTES - 1, (byte) 99);
+        overwrite(file(0, SegmentFileNames.LOG), 3L * BATCH_BYTES - 1, (byte) 99);
 
         reopen();
 
@@ -185,20 +185,20 @@ class LogRecoveryTest {
     }
 
     @Test
-    void keepsTheValidPrefixWhenOtherReplicasHoldTheRest() {
+    void keepsValidPrefixWhenOtherReplicasHaveTheRest() {
         appendRecords(5);
         LogFixture.flush(log);
         directory.checkpoint();
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 2L * BATCH_BYTES + LENGTH_AT, (byte) 99);
-        disk.delete(file(0, SegmentFileName.SIDECAR));
+        overwrite(file(0, SegmentFileNames.LOG), 2L * BATCH_BYTES + LENGTH_OFFSET, (byte) 99);
+        disk.delete(file(0, SegmentFileNames.SIDECAR));
         directory = fixture.open();
         log =
                 PartitionLog.open(
                         directory,
                         LogFixture.PARTITION,
                         LogFixture.SMALL,
-                        RecoveryMode.DROP_UNPROVEN,
+                        RecoveryMode.DROP_UNVERIFIED,
                         0);
 
         assertThat(rules()).containsExactly("DURABLE_BYTES_DAMAGED");
@@ -212,12 +212,12 @@ class LogRecoveryTest {
     }
 
     @Test
-    void refusesAMissingTailBelowTheRecoveryPoint() {
+    void rejectsMissingTailBelowRecoveryPoint() {
         appendRecords(5);
         LogFixture.flush(log);
         directory.checkpoint();
         crash();
-        try (var segment = disk.open(file(0, SegmentFileName.LOG))) {
+        try (var segment = disk.open(file(0, SegmentFileNames.LOG))) {
             segment.trimTo(4L * BATCH_BYTES);
         }
 
@@ -225,7 +225,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void refusesAPartitionWhoseDurableDirectoryIsGone() {
+    void rejectsMissingDurablePartitionDirectory() {
         appendRecords(5);
         LogFixture.flush(log);
         directory.checkpoint();
@@ -242,7 +242,7 @@ class LogRecoveryTest {
         log.close();
         directory.close();
         crash();
-        disk.delete(file(0, SegmentFileName.SIDECAR));
+        disk.delete(file(0, SegmentFileNames.SIDECAR));
         reopen();
 
         assertThat(rules()).contains("WHOLE_SIDECAR_REBUILT");
@@ -250,12 +250,12 @@ class LogRecoveryTest {
     }
 
     @Test
-    void rebuildsADamagedSidecar() {
+    void rebuildsCorruptSidecar() {
         appendRecords(40);
         log.close();
         directory.close();
         crash();
-        overwrite(file(0, SegmentFileName.SIDECAR), 20, (byte) 99);
+        overwrite(file(0, SegmentFileNames.SIDECAR), 20, (byte) 99);
         reopen();
 
         assertThat(rules()).contains("WHOLE_SIDECAR_REBUILT");
@@ -263,18 +263,18 @@ class LogRecoveryTest {
     }
 
     @Test
-    void refusesTheSidecarOfAnotherPartition() {
+    void rejectsSidecarOfAnotherPartition() {
         appendRecords(5);
         var other = new TopicIdPartition(new UUID(8, 8), 0);
-        try (var strange = PartitionLog.open(directory, other, LogFixture.SMALL, 0)) {
-            strange.append(batch("zz", 1), 1, 0);
+        try (var foreign = PartitionLog.open(directory, other, LogFixture.SMALL, 0)) {
+            foreign.append(batch("zz", 1), 1, 0);
         }
         crash();
-        var strangers =
+        var foreignSidecar =
                 fixture.partitionPath()
                         .resolveSibling(other.directoryName())
-                        .resolve(SegmentFileName.of(0, SegmentFileName.SIDECAR));
-        disk.rename(strangers, file(0, SegmentFileName.SIDECAR));
+                        .resolve(SegmentFileNames.of(0, SegmentFileNames.SIDECAR));
+        disk.rename(foreignSidecar, file(0, SegmentFileNames.SIDECAR));
 
         assertThatThrownBy(this::reopen)
                 .isInstanceOf(LogException.CorruptLogException.class)
@@ -282,7 +282,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void ignoresAStaleSidecarOfAnEarlierSegmentOfThisName() {
+    void ignoresStaleSidecarOfEarlierSegment() {
         appendRecords(3);
         LogFixture.flush(log);
         log.truncateTo(2);
@@ -290,8 +290,8 @@ class LogRecoveryTest {
         log.truncateTo(0);
         appendRecords(9);
         crash();
-        disk.delete(file(0, SegmentFileName.SIDECAR));
-        try (var sidecar = disk.create(file(0, SegmentFileName.SIDECAR))) {
+        disk.delete(file(0, SegmentFileNames.SIDECAR));
+        try (var sidecar = disk.create(file(0, SegmentFileNames.SIDECAR))) {
             sidecar.write(0, stale);
         }
         // Other batches than those that the old one was about.
@@ -305,12 +305,12 @@ class LogRecoveryTest {
     // The leader epoch is outside the batch CRC, but not outside the sidecar's chain.
     private void overwriteEpochs() {
         for (var i = 0; i < 9; i++) {
-            overwrite(file(0, SegmentFileName.LOG), (long) i * BATCH_BYTES + 15, (byte) 2);
+            overwrite(file(0, SegmentFileNames.LOG), (long) i * BATCH_BYTES + 15, (byte) 2);
         }
     }
 
     private ByteBuffer sidecarBytes() {
-        try (var sidecar = disk.open(file(0, SegmentFileName.SIDECAR))) {
+        try (var sidecar = disk.open(file(0, SegmentFileNames.SIDECAR))) {
             var bytes = ByteBuffer.allocate((int) sidecar.sizeBytes());
             sidecar.read(0, bytes);
             return bytes.flip();
@@ -318,13 +318,13 @@ class LogRecoveryTest {
     }
 
     @Test
-    void findsAWriteThatIsNotWhatTheSidecarSays() {
+    void detectsBatchesThatContradictSidecar() {
         appendRecords(30);
         log.close();
         directory.close();
         crash();
         // As if the batches of another time had been written there: valid, but not these.
-        overwrite(file(0, SegmentFileName.LOG), 3L * BATCH_BYTES + 15, (byte) 6);
+        overwrite(file(0, SegmentFileNames.LOG), 3L * BATCH_BYTES + 15, (byte) 6);
         disk.delete(fixture.partitionPath().resolve("leader-epochs"));
 
         assertThatThrownBy(this::reopen)
@@ -333,10 +333,10 @@ class LogRecoveryTest {
     }
 
     @Test
-    void refusesAnEpochThatNobodyCanTell() {
+    void rejectsUncertainLeaderEpoch() {
         appendRecords(5);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 3L * BATCH_BYTES + 15, (byte) 6);
+        overwrite(file(0, SegmentFileNames.LOG), 3L * BATCH_BYTES + 15, (byte) 6);
 
         assertThatThrownBy(this::reopen)
                 .isInstanceOf(LogException.CorruptLogException.class)
@@ -344,10 +344,10 @@ class LogRecoveryTest {
     }
 
     @Test
-    void cutsWhereTheOffsetFalls() {
+    void truncatesWhereOffsetDecreases() {
         appendRecords(5);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 3L * BATCH_BYTES + 7, (byte) 0);
+        overwrite(file(0, SegmentFileNames.LOG), 3L * BATCH_BYTES + 7, (byte) 0);
         reopen();
 
         assertThat(rules()).containsExactly("CUT_OFFSET_FALLS");
@@ -355,11 +355,11 @@ class LogRecoveryTest {
     }
 
     @Test
-    void dropsSegmentsAboveACut() {
+    void dropsSegmentsAboveTruncationPoint() {
         appendRecords(60);
         assertThat(log.segments()).hasSizeGreaterThan(2);
         crash();
-        overwrite(file(0, SegmentFileName.LOG), 2L * BATCH_BYTES - 1, (byte) 99);
+        overwrite(file(0, SegmentFileNames.LOG), 2L * BATCH_BYTES - 1, (byte) 99);
         reopen();
 
         assertThat(rules()).startsWith("CUT_BAD_CRC", "ABOVE_A_CUT");
@@ -372,7 +372,7 @@ class LogRecoveryTest {
         var bases = log.segments().stream().map(SegmentInfo::baseOffset).toList();
         assertThat(bases).hasSizeGreaterThan(1);
         crash();
-        try (var segment = disk.open(file(0, SegmentFileName.LOG))) {
+        try (var segment = disk.open(file(0, SegmentFileNames.LOG))) {
             segment.trimTo((bases.get(1) - 1) * BATCH_BYTES);
         }
         reopen();
@@ -386,7 +386,7 @@ class LogRecoveryTest {
         appendRecords(60);
         var second = log.segments().get(1).baseOffset();
         crash();
-        disk.delete(file(second, SegmentFileName.LOG));
+        disk.delete(file(second, SegmentFileNames.LOG));
         reopen();
 
         assertThat(rules()).contains("LOST_TAIL_BELOW");
@@ -394,24 +394,24 @@ class LogRecoveryTest {
     }
 
     @Test
-    void refusesAMissingSegmentThatHadBeenDurable() {
+    void rejectsMissingDurableSegment() {
         appendRecords(60);
         LogFixture.flush(log);
         directory.checkpoint();
         var second = log.segments().get(1).baseOffset();
         var third = log.segments().get(2).baseOffset();
         crash();
-        disk.delete(file(second, SegmentFileName.LOG));
+        disk.delete(file(second, SegmentFileNames.LOG));
 
         assertThatThrownBy(this::reopen)
                 .isInstanceOf(LogException.CorruptLogException.class)
                 .hasMessageContaining("DURABLE_SEGMENT_MISSING")
                 .hasMessageContaining("no segment holds offsets %d to %d", second, third - 1)
-                .hasMessageNotContaining(file(third, SegmentFileName.LOG).toString());
+                .hasMessageNotContaining(file(third, SegmentFileNames.LOG).toString());
     }
 
     @Test
-    void ignoresWhatLiesAboveTheNextSegmentsBase() {
+    void ignoresBatchesAboveNextSegmentBaseOffset() {
         appendRecords(8);
         log.truncateTo(5);
         log.append(batch("on", 1), 2, 0);
@@ -419,7 +419,7 @@ class LogRecoveryTest {
         var before = LogFixture.batches(log, 0, 10_000);
         crash();
         // Without its sidecar nothing but the next base says where the first segment was cut.
-        disk.delete(file(0, SegmentFileName.SIDECAR));
+        disk.delete(file(0, SegmentFileNames.SIDECAR));
         reopen();
 
         assertThat(LogFixture.batches(log, 0, 10_000)).isEqualTo(before);
@@ -427,7 +427,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void doesNotBringBackWhatATruncationCut() {
+    void doesNotRestoreTruncatedRecords() {
         appendRecords(8);
         LogFixture.flush(log);
         log.truncateTo(5);
@@ -460,31 +460,31 @@ class LogRecoveryTest {
     }
 
     @Test
-    void keepsFilesItDoesNotKnow() {
+    void keepsUnknownFiles() {
         appendRecords(3);
         crash();
-        var strange = fixture.partitionPath().resolve("notes.txt");
-        disk.create(strange).close();
+        var foreign = fixture.partitionPath().resolve("notes.txt");
+        disk.create(foreign).close();
         reopen();
 
-        assertThat(disk.exists(strange)).isTrue();
+        assertThat(disk.exists(foreign)).isTrue();
     }
 
     @Test
-    void readsOnlyWhatWasNotKnownToBeDurable() {
+    void scansOnlyAboveRecoveryPoint() {
         appendRecords(200);
         LogFixture.flush(log);
         directory.checkpoint();
         crash();
         reopen();
 
-        assertThat(log.recovery().scannedBytes())
+        assertThat(log.recoveryReport().scannedBytes())
                 .isLessThanOrEqualTo(LogFixture.SMALL.segmentBytes());
         expectRecords(200);
     }
 
     @Test
-    void rebuildsTheEpochHistoryWhereItsFileIsLost() {
+    void rebuildsMissingEpochHistory() {
         appendRecords(3);
         log.append(batch("bb", 1), 4, 0);
         log.append(batch("cc", 1), 7, 0);

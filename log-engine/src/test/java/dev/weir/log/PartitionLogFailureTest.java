@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.checkpoint.FailedMarker;
-import dev.weir.log.segment.SegmentFileName;
+import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation.Kind;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -41,12 +41,14 @@ class PartitionLogFailureTest {
         log = LogFixture.log(directory);
     }
 
-    private void failing(Kind kind) {
-        disk.inject(operation -> operation.kind() == kind ? new Fault.IoError() : new Fault.None());
+    private void injectIoError(Kind kind) {
+        disk.inject(
+                operation ->
+                        operation.kind() == kind ? new DiskFault.IoError() : new DiskFault.None());
     }
 
     @Test
-    void aFullDiskIsATypedErrorAndReadsGoOn() {
+    void fullDiskThrowsDiskFullAndReadsContinue() {
         var appended = fillTheDisk();
 
         assertThatThrownBy(() -> log.append(batch("more", 100), 0, 0))
@@ -56,7 +58,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void appendsAgainOnceThereIsSpaceWithoutWritingOverAnything() {
+    void resumesAppendsAfterSpaceIsFreedWithoutOverwriting() {
         var appended = fillTheDisk();
         // What the refused write left behind the end is undefined, so nothing goes there any more.
         assertThat(log.segments().getLast().sealed()).isTrue();
@@ -86,7 +88,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aDiskFullAtTheFirstBatchOfASegmentLeavesItsBaseFree() {
+    void diskFullAtFirstBatchLeavesBaseOffsetReusable() {
         disk.limitTo(1_000);
         assertThatThrownBy(() -> log.append(batch("x".repeat(3_000), 1), 0, 0))
                 .isInstanceOf(LogException.DiskFullException.class);
@@ -102,7 +104,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aDiskFullWhileAnEmptySegmentIsRemovedOnlyRefusesThatAppend() {
+    void diskFullWhileRemovingEmptySegmentRejectsOnlyThatAppend() {
         disk.limitTo(1_000);
         assertThatThrownBy(() -> log.append(batch("x".repeat(3_000), 1), 0, 0))
                 .isInstanceOf(LogException.DiskFullException.class);
@@ -110,14 +112,14 @@ class PartitionLogFailureTest {
         disk.inject(
                 operation -> {
                     if (operation.kind() == Kind.RENAME
-                            && operation.path().toString().endsWith(SegmentFileName.SIDECAR)) {
+                            && operation.path().toString().endsWith(SegmentFileNames.SIDECAR)) {
                         throw new LogException.DiskFullException(operation.path(), 0, null);
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
         assertThatThrownBy(() -> log.append(batch("a", 1), 0, 0))
                 .isInstanceOf(LogException.DiskFullException.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         log.append(batch("a", 1), 0, 0);
 
@@ -126,18 +128,18 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aLackOfFileDescriptorsRefusesAppendsAndFlushesAndStopsNothing() {
-        exhausted(Kind.CREATE);
+    void descriptorExhaustionRejectsWritesWithoutFailingLog() {
+        injectDescriptorExhaustion(Kind.CREATE);
         assertThatThrownBy(() -> log.append(batch("a", 1), 0, 0))
                 .isInstanceOf(LogException.ResourcesExhaustedException.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
         log.append(batch("a", 1), 0, 0);
-        exhausted(Kind.CREATE);
-        assertThat(flush(log)).isInstanceOf(FlushResult.Refused.class);
-        exhausted(Kind.SYNC_DIRECTORY);
-        assertThat(flush(log)).isInstanceOf(FlushResult.Refused.class);
+        injectDescriptorExhaustion(Kind.CREATE);
+        assertThat(flush(log)).isInstanceOf(FlushResult.Rejected.class);
+        injectDescriptorExhaustion(Kind.SYNC_DIRECTORY);
+        assertThat(flush(log)).isInstanceOf(FlushResult.Rejected.class);
         assertThat(log.durableEndOffset()).isZero();
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         assertThat(flush(log)).isEqualTo(new FlushResult.Durable(1));
         assertThat(log.failure()).isEmpty();
@@ -147,23 +149,23 @@ class PartitionLogFailureTest {
         assertThat(log.logEndOffset()).isEqualTo(1);
     }
 
-    private void exhausted(Kind kind) {
+    private void injectDescriptorExhaustion(Kind kind) {
         disk.inject(
                 operation -> {
                     if (operation.kind() == kind) {
                         throw new LogException.ResourcesExhaustedException(
                                 operation.path(), "open", new IOException("Too many open files"));
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
     }
 
     @Test
-    void nothingIsProvedAfterAFlushThatFailed() {
+    void nothingBecomesDurableAfterFailedFlush() {
         log.append(batch("a", 1), 0, 0);
-        failing(Kind.FLUSH);
+        injectIoError(Kind.FLUSH);
         assertThat(flush(log)).isInstanceOf(FlushResult.Failed.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         assertThat(log.durableEndOffset()).isZero();
         assertThat(log.failure()).isPresent();
@@ -175,7 +177,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aFlushThatAnErrorOfTheProcessEndsProvesNothing() {
+    void flushAbortedByJvmErrorFailsLog() {
         log.append(batch("a", 1), 0, 0);
         var ticket = log.beginFlush().orElseThrow();
         disk.inject(
@@ -183,10 +185,10 @@ class PartitionLogFailureTest {
                     if (operation.kind() == Kind.FLUSH) {
                         throw new OutOfMemoryError("Cannot reserve direct buffer memory");
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
         assertThatThrownBy(ticket::run).isInstanceOf(OutOfMemoryError.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         assertThat(log.complete(ticket)).isInstanceOf(FlushResult.Failed.class);
         assertThat(log.durableEndOffset()).isZero();
@@ -194,23 +196,23 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aFailedFlushIsNotForgottenByARestart() {
+    void flushFailurePersistsAcrossRestart() {
         log.append(batch("a", 1), 0, 0);
         var ticket = log.beginFlush().orElseThrow();
         var failed = new AtomicBoolean();
         disk.inject(
                 operation ->
                         operation.kind() == Kind.FLUSH && failed.compareAndSet(false, true)
-                                ? new Fault.IoError()
-                                : new Fault.None());
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
         ticket.run();
         assertThat(log.complete(ticket)).isInstanceOf(FlushResult.Failed.class);
         log.close();
         directory.close();
-        var marker = directory.path().resolve(FailedMarker.FILE);
+        var marker = directory.path().resolve(DiskFailureMarker.FILE);
 
         assertThatThrownBy(() -> fixture.open())
-                .isInstanceOf(LogException.FailedBeforeException.class)
+                .isInstanceOf(LogException.PreviousFailureException.class)
                 .hasMessageContaining("Input/output error")
                 .hasMessageContaining("removing " + marker);
         disk.delete(marker);
@@ -221,7 +223,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aFailureOfOneLogStopsTheOthersOfTheDirectory() {
+    void failureOfOneLogFailsWholeDirectory() {
         log.append(batch("a", 1), 0, 0);
         var other =
                 PartitionLog.open(
@@ -232,37 +234,37 @@ class PartitionLogFailureTest {
         other.append(batch("b", 1), 0, 0);
         var ticket = other.beginFlush().orElseThrow();
         ticket.run();
-        failing(Kind.WRITE);
+        injectIoError(Kind.WRITE);
         assertThatThrownBy(() -> log.append(batch("c", 1), 0, 0))
                 .isInstanceOf(LogException.DiskFailedException.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         assertThat(other.complete(ticket)).isInstanceOf(FlushResult.Failed.class);
         assertThat(other.durableEndOffset()).isZero();
     }
 
     @Test
-    void aFailedTruncationEndsTheLog() {
+    void failedTruncationFailsLog() {
         for (var i = 0; i < 60; i++) {
             log.append(batch("v" + i, 1), 0, 0);
         }
-        failing(Kind.SYNC_DIRECTORY);
+        injectIoError(Kind.SYNC_DIRECTORY);
         assertThatThrownBy(() -> log.truncateTo(3))
                 .isInstanceOf(LogException.DiskFailedException.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         assertThatThrownBy(() -> log.append(batch("x", 1), 0, 0))
                 .isInstanceOf(LogException.DiskFailedException.class);
     }
 
     @Test
-    void aFullDiskUnderTheSmallFilesOnlyDelaysTheProof() {
+    void diskFullOnStateFilesOnlyDelaysFlush() {
         log.append(batch("a", 1), 0, 0);
         var ticket = log.beginFlush().orElseThrow();
         disk.limitTo(0);
         ticket.run();
 
-        assertThat(log.complete(ticket)).isInstanceOf(FlushResult.Refused.class);
+        assertThat(log.complete(ticket)).isInstanceOf(FlushResult.Rejected.class);
 
         assertThat(log.durableEndOffset()).isZero();
         disk.limitTo(Long.MAX_VALUE);
@@ -270,7 +272,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aCloseThatCannotFlushSaysSoAndClosesAllTheSame() {
+    void closeThrowsButClosesWhenFlushFails() {
         log.append(batch("a", 1), 0, 0);
         disk.limitTo(0);
         assertThatThrownBy(log::close).isInstanceOf(LogException.DiskFullException.class);
@@ -279,13 +281,13 @@ class PartitionLogFailureTest {
 
         log = LogFixture.log(directory);
         log.append(batch("b", 1), 0, 0);
-        failing(Kind.FLUSH);
+        injectIoError(Kind.FLUSH);
         assertThatThrownBy(log::close).isInstanceOf(LogException.DiskFailedException.class);
         assertThat(log.durableEndOffset()).isEqualTo(1);
     }
 
     @Test
-    void aCloseInTheMiddleOfACutSaysSoAndClosesAllTheSame() {
+    void closeThrowsButClosesDuringIncompleteTruncation() {
         log.append(batch("a", 1), 0, 0);
         log.append(batch("b", 1), 0, 0);
         disk.limitTo(0);
@@ -299,7 +301,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aCorruptStoredBatchIsNeverServed() {
+    void neverServesCorruptBatch() {
         for (var i = 0; i < 3; i++) {
             log.append(batch("v" + i, 1), 0, 0);
         }
@@ -324,7 +326,7 @@ class PartitionLogFailureTest {
     }
 
     @Test
-    void aPowerLossBeforeTheFirstFlushLeavesAnEmptyLog() {
+    void powerLossBeforeFirstFlushLeavesEmptyLog() {
         log.append(List.of(batch("a", 1), batch("b", 2)), 0, 0);
         fixture = fixture.on(disk.crashed(CrashPolicy.none()));
 

@@ -31,19 +31,21 @@ class PartitionLogModelTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10, 20, 30})
-    void holdsWhatAPlainListHoldsAcrossPowerLosses(int firstSeed) {
+    void matchesModelAcrossPowerLosses(int firstSeed) {
         for (var seed = firstSeed; seed < firstSeed + 10; seed++) {
-            new Run(seed, LogFixture.formatted(new SimulatedDisk(), Path.of("/data"))).play(STEPS);
+            new ModelRun(seed, LogFixture.formatted(new SimulatedDisk(), Path.of("/data")))
+                    .run(STEPS);
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1000, 1001, 1002})
-    void holdsWhatAPlainListHoldsAcrossRestartsOnARealDisk(int seed) {
-        new Run(seed, LogFixture.formatted(new RealDisk(), temporary.resolve("data"))).play(STEPS);
+    void matchesModelAcrossRestartsOnRealDisk(int seed) {
+        new ModelRun(seed, LogFixture.formatted(new RealDisk(), temporary.resolve("data")))
+                .run(STEPS);
     }
 
-    private static final class Run {
+    private static final class ModelRun {
 
         private final int seed;
         private final SplittableRandom random;
@@ -59,7 +61,7 @@ class PartitionLogModelTest {
         private List<FlushTicket> tickets = new ArrayList<>();
         private final List<String> history = new ArrayList<>();
 
-        Run(int seed, LogFixture fixture) {
+        ModelRun(int seed, LogFixture fixture) {
             this.seed = seed;
             this.random = new SplittableRandom(seed);
             this.fixture = fixture;
@@ -67,7 +69,7 @@ class PartitionLogModelTest {
             this.log = LogFixture.log(directory);
         }
 
-        void play(int steps) {
+        void run(int steps) {
             try {
                 for (var step = 0; step < steps; step++) {
                     step(random.nextInt(100));
@@ -141,17 +143,17 @@ class PartitionLogModelTest {
 
         private void truncate() {
             var at = start + random.nextLong(end - start + 1);
-            var cut = log.truncateTo(at);
-            history.add("truncate " + at + " to " + cut);
-            assertThat(cut).isLessThanOrEqualTo(at);
+            var truncatedEnd = log.truncateTo(at);
+            history.add("truncate " + at + " to " + truncatedEnd);
+            assertThat(truncatedEnd).isLessThanOrEqualTo(at);
             model.removeIf(batch -> RecordBatch.at(batch, 0).nextOffset() > at);
             var expected = start;
             if (!model.isEmpty()) {
                 expected = RecordBatch.at(model.getLast(), 0).nextOffset();
             }
-            assertThat(cut).isEqualTo(expected);
-            end = cut;
-            durable = Math.min(durable, cut);
+            assertThat(truncatedEnd).isEqualTo(expected);
+            end = truncatedEnd;
+            durable = Math.min(durable, truncatedEnd);
         }
 
         private void reset() {
@@ -175,7 +177,7 @@ class PartitionLogModelTest {
             fixture = fixture.on(after);
             directory = fixture.open();
             log = LogFixture.log(directory);
-            history.add("recovered " + log.recovery());
+            history.add("recovered " + log.recoveryReport());
             assertThat(log.logEndOffset()).isBetween(durable, end);
             end = log.logEndOffset();
             durable = end;
@@ -194,9 +196,9 @@ class PartitionLogModelTest {
             directory = fixture.open();
             log = LogFixture.log(directory);
             durable = end;
-            history.add("reopen " + log.recovery());
+            history.add("reopen " + log.recoveryReport());
             // Where little is in the last segment, it is read rather than written about.
-            assertThat(log.recovery().scannedBytes())
+            assertThat(log.recoveryReport().scannedBytes())
                     .isLessThanOrEqualTo(2 * SegmentedLog.SMALL_SEGMENT_BYTES);
         }
 

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.log.producer.ProducerBatch;
+import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.segment.SegmentInfo;
@@ -59,10 +59,10 @@ class PartitionLogTest {
     }
 
     @Test
-    void makesNoFileBeforeTheFirstAppend() {
+    void createsNoFileBeforeFirstAppend() {
         assertThat(fixture.disk().exists(fixture.partitionPath())).isFalse();
         assertThat(directory.partitions()).isEmpty();
-        assertThat(directory.preparedBytes()).isZero();
+        assertThat(directory.preallocatedBytes()).isZero();
         assertThat(log.beginFlush()).isEmpty();
 
         appendOne("first");
@@ -71,7 +71,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void stampsOffsetsAndEpochAndStoresTheRestAsItCame() {
+    void assignsOffsetAndEpochAndStoresRestUnchanged() {
         appendOne("first");
         var bytes = batch("second", 3);
         var sent = LogFixture.copy(bytes);
@@ -99,7 +99,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void takesReplicatedBatchesWithGapsButNotBackwards() {
+    void acceptsReplicatedGapsButRejectsDecreasingOffsets() {
         var first = batch("a", 2);
         RecordBatch.stamp(first, 0, 5, 1);
         var second = batch("b", 1);
@@ -125,7 +125,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void refusesAnEpochThatFalls() {
+    void rejectsDecreasingLeaderEpoch() {
         log.append(batch("a", 1), 3, 0);
 
         assertThatThrownBy(() -> log.append(batch("b", 1), 2, 0))
@@ -134,7 +134,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void rollsBeforeASegmentWouldGrowPastItsSize() {
+    void rollsBeforeExceedingSegmentBytes() {
         while (log.segments().size() < 3) {
             appendOne("some text");
         }
@@ -146,7 +146,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void putsABatchLargerThanASegmentIntoOneOfItsOwn() {
+    void oversizedBatchGetsOwnSegment() {
         appendOne("small");
         log.append(batch("x".repeat(5_000), 1), 0, 0);
         appendOne("small");
@@ -156,7 +156,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void rollsWhenTheSegmentIsOldEnough() {
+    void rollsAfterSegmentMs() {
         log.append(batch("a", 1), 0, 5_000);
         log.append(batch("b", 1), 0, 5_000 + SMALL.segmentMs() - 1);
         assertThat(log.segments()).hasSize(1);
@@ -168,7 +168,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void takesNewSettingsFromTheNextAppendOn() {
+    void appliesNewConfigOnNextAppend() {
         appendOne("a");
         log.configure(new LogConfig(100, 1_000, 100));
 
@@ -176,7 +176,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void provesOnlyWhatWasAppendedBeforeTheFlushBegan() {
+    void flushCoversOnlyEarlierAppends() {
         appendOne("a");
         var ticket = log.beginFlush().orElseThrow();
         appendOne("b");
@@ -192,7 +192,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void hasOneFlushAtATime() {
+    void allowsOneFlushAtATime() {
         appendOne("a");
         var ticket = log.beginFlush().orElseThrow();
         appendOne("b");
@@ -205,7 +205,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void flushesAllSegmentsThatRolledSince() {
+    void flushCoversAllRolledSegments() {
         while (log.segments().size() < 4) {
             appendOne("some text");
         }
@@ -215,7 +215,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aFlushBegunBeforeATruncationProvesNothingAfterIt() {
+    void truncationSupersedesInFlightFlush() {
         appendOne("a");
         appendOne("b");
         var ticket = log.beginFlush().orElseThrow();
@@ -229,7 +229,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aFlushBegunBeforeAResetProvesNothingAfterIt() {
+    void resetSupersedesInFlightFlush() {
         appendOne("a");
         var ticket = log.beginFlush().orElseThrow();
         log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0));
@@ -241,7 +241,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aLateFlushOfASegmentThatIsGoneHarmsNobody() {
+    void lateFlushOfDeletedSegmentIsHarmless() {
         while (log.segments().size() < 2) {
             appendOne("some text");
         }
@@ -262,7 +262,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void truncatesBySealingAndBeginsASegmentAtTheCut() {
+    void truncationSealsSegmentAndNextAppendRolls() {
         for (var i = 0; i < 8; i++) {
             appendOne("v" + i);
         }
@@ -295,22 +295,22 @@ class PartitionLogTest {
     }
 
     @Test
-    void renamesAwaySegmentsAtAndAboveTheCut() {
+    void truncationRemovesSegmentsAtAndAboveOffset() {
         while (log.segments().size() < 4) {
             appendOne("some text");
         }
-        var cut = log.segments().get(2).baseOffset();
+        var truncationOffset = log.segments().get(2).baseOffset();
 
-        assertThat(log.truncateTo(cut)).isEqualTo(cut);
+        assertThat(log.truncateTo(truncationOffset)).isEqualTo(truncationOffset);
 
         assertThat(log.segments()).hasSize(2);
         appendOne("again");
-        assertThat(log.segments().getLast().baseOffset()).isEqualTo(cut);
-        assertThat(LogFixture.batches(log, 0, 10_000)).hasSize((int) cut + 1);
+        assertThat(log.segments().getLast().baseOffset()).isEqualTo(truncationOffset);
+        assertThat(LogFixture.batches(log, 0, 10_000)).hasSize((int) truncationOffset + 1);
     }
 
     @Test
-    void truncatesToItsStart() {
+    void truncatesToLogStart() {
         while (log.segments().size() < 3) {
             appendOne("some text");
         }
@@ -323,7 +323,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void takesAWholeBatchAwayWhereTheCutIsInsideIt() {
+    void truncationInsideBatchRemovesWholeBatch() {
         appendOne("a");
         log.append(batch("b", 5), 0, 0);
 
@@ -343,7 +343,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void truncationTakesEpochsAndProducersBack() {
+    void truncationRollsBackEpochsAndProducerState() {
         log.append(LogFixture.batchOf(9, 0, "a"), 1, 0);
         log.append(LogFixture.batchOf(9, 1, "b"), 2, 0);
         log.append(LogFixture.batchOf(10, 0, "c"), 2, 0);
@@ -358,13 +358,13 @@ class PartitionLogTest {
     }
 
     @Test
-    void resetsWithEpochsAndProducersAndRemembersThemDurably() {
+    void resetPersistsEpochsAndProducerState() {
         appendOne("a");
         flush(log);
         directory.checkpoint();
         var epochs = new LeaderEpochHistory(List.of(new LeaderEpochHistory.Entry(3, 20)));
         var states = new ProducerStates(10, 0);
-        states.append(7, (short) 1, new ProducerBatch(0, 0, 99, 99, 1), 0);
+        states.append(7, (short) 1, new ProducerBatchMetadata(0, 0, 99, 99, 1), 0);
 
         log.resetTo(100, epochs, states);
 
@@ -384,7 +384,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void readsTheFirstBatchEvenIfItIsLargerThanAskedFor() {
+    void readsFirstBatchEvenIfLargerThanMaxBytes() {
         appendOne("a");
         appendOne("b");
 
@@ -411,7 +411,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void saysWhatOffsetsThereAre() {
+    void outOfRangeReadReportsLogBounds() {
         appendOne("a");
 
         assertThat(log.read(-1, 10, 1, true)).isEqualTo(new ReadResult.OutOfRange(0, 1));
@@ -420,7 +420,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void readsTheHotTailWithoutBlockingAndColdSegmentsOnlyWithLeave() {
+    void nonBlockingReadServesOnlyMappedData() {
         appendOne("a");
         appendOne("b");
         assertThat(log.read(1, 100, 2, false)).isInstanceOf(ReadResult.Batches.class);
@@ -430,22 +430,22 @@ class PartitionLogTest {
         directory = fixture.open();
         log = LogFixture.log(directory);
 
-        assertThat(log.read(1, 100, 2, false)).isInstanceOf(ReadResult.Cold.class);
+        assertThat(log.read(1, 100, 2, false)).isInstanceOf(ReadResult.WouldBlock.class);
         assertThat(log.read(1, 100, 2, true)).isInstanceOf(ReadResult.Batches.class);
     }
 
     @Test
-    void aHeadIsNotMappedBeforeSomebodyReadsIt() {
+    void mapsActiveSegmentOnFirstRead() {
         appendOne("a");
-        assertThat(directory.maps()).isZero();
+        assertThat(directory.mappingCount()).isZero();
 
         read(0, 100, 1).slice().release();
 
-        assertThat(directory.maps()).isOne();
+        assertThat(directory.mappingCount()).isOne();
     }
 
     @Test
-    void readsThroughTheChannelWhereThereIsNoBudgetForMappings() {
+    void readsThroughChannelWithoutMmapBudget() {
         log.close();
         directory.close();
         directory = fixture.open(new LogDirectoryConfig(0, 0, 0, 1, 512, 512), Runnable::run);
@@ -454,13 +454,13 @@ class PartitionLogTest {
             appendOne("v" + i);
         }
 
-        assertThat(directory.maps()).isZero();
-        assertThat(directory.preparedBytes()).isZero();
+        assertThat(directory.mappingCount()).isZero();
+        assertThat(directory.preallocatedBytes()).isZero();
         assertThat(LogFixture.batches(log, 0, 333)).hasSize(60);
     }
 
     @Test
-    void aSliceOutlivesTheSegmentItIsFrom() {
+    void sliceOutlivesItsSegment() {
         appendOne("a");
         var slice = read(0, 100, 1).slice();
         var before = LogFixture.copy(slice.buffer());
@@ -469,7 +469,7 @@ class PartitionLogTest {
 
         assertThat(slice.buffer()).isEqualTo(before);
         slice.release();
-        assertThat(directory.maps()).isZero();
+        assertThat(directory.mappingCount()).isZero();
         assertThatThrownBy(slice::buffer).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(slice::release).isInstanceOf(IllegalStateException.class);
     }
@@ -493,7 +493,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void comesBackFromACleanCloseWithoutReadingBatches() {
+    void reopensAfterCleanCloseWithoutScanning() {
         for (var i = 0; i < 60; i++) {
             log.append(LogFixture.batchOf(9, i, "v" + i), i / 7, 0);
         }
@@ -504,8 +504,8 @@ class PartitionLogTest {
         directory = fixture.open();
         log = LogFixture.log(directory);
 
-        assertThat(log.recovery().scannedBytes()).isZero();
-        assertThat(log.recovery().findings()).isEmpty();
+        assertThat(log.recoveryReport().scannedBytes()).isZero();
+        assertThat(log.recoveryReport().findings()).isEmpty();
         assertThat(log.durableEndOffset()).isEqualTo(60);
         assertThat(log.epochs()).isEqualTo(epochs);
         assertThat(LogFixture.batches(log, 0, 10_000)).isEqualTo(before);
@@ -520,13 +520,13 @@ class PartitionLogTest {
         }
         flush(log);
         var sealed = log.segments().getFirst();
-        var head = log.segments().getLast();
+        var active = log.segments().getLast();
 
         try (var file = fixture.disk().open(sealed.file())) {
             assertThat(file.sizeBytes()).isEqualTo(sealed.sizeBytes());
         }
-        try (var file = fixture.disk().open(head.file())) {
-            assertThat(file.sizeBytes()).isGreaterThan(head.sizeBytes());
+        try (var file = fixture.disk().open(active.file())) {
+            assertThat(file.sizeBytes()).isGreaterThan(active.sizeBytes());
         }
         log.truncateTo(sealed.baseOffset() + 1);
         try (var file = fixture.disk().open(sealed.file())) {
@@ -535,7 +535,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aCleanCloseLeavesNoSpaceThatWasNeverWritten() {
+    void cleanCloseTrimsPreallocatedSpace() {
         var background = new ArrayDeque<Runnable>();
         log.close();
         directory.close();
@@ -560,20 +560,20 @@ class PartitionLogTest {
     }
 
     @Test
-    void givesPreparedSpaceBack() {
+    void closeReleasesPreallocatedSpace() {
         for (var i = 0; i < 60; i++) {
             appendOne("v" + i);
         }
-        assertThat(directory.preparedBytes()).isPositive();
+        assertThat(directory.preallocatedBytes()).isPositive();
 
         log.close();
 
-        assertThat(directory.preparedBytes()).isZero();
-        assertThat(directory.maps()).isZero();
+        assertThat(directory.preallocatedBytes()).isZero();
+        assertThat(directory.mappingCount()).isZero();
     }
 
     @Test
-    void refusesEverythingAfterClose() {
+    void rejectsOperationsAfterClose() {
         appendOne("a");
         log.close();
 

@@ -53,7 +53,7 @@ class TruncationOrderTest {
     }
 
     @Test
-    void lowersTheRecoveryPointThenRenamesAwayHighestFirstEachDurablyThenRecordsTheCut() {
+    void lowersRecoveryPointThenRenamesSegmentsThenWritesSidecar() {
         var bases = log.segments().stream().map(SegmentInfo::baseOffset).toList();
         var sync = "sync " + LogFixture.PARTITION.directoryName();
 
@@ -78,8 +78,8 @@ class TruncationOrderTest {
     }
 
     @Test
-    void neverTouchesTheBytesOfTheSegmentItCuts() {
-        var keeper = log.segments().get(1);
+    void neverModifiesBytesOfTruncatedSegment() {
+        var retained = log.segments().get(1);
         var written = new ArrayList<String>();
         disk.observe(
                 operation -> {
@@ -87,12 +87,12 @@ class TruncationOrderTest {
                             operation.kind() == DiskOperation.Kind.WRITE
                                     || operation.kind() == DiskOperation.Kind.TRIM
                                     || operation.kind() == DiskOperation.Kind.ALLOCATE;
-                    if (touches && operation.path().equals(keeper.file())) {
+                    if (touches && operation.path().equals(retained.file())) {
                         written.add(operation.toString());
                     }
                 });
 
-        log.truncateTo(keeper.baseOffset() + 2);
+        log.truncateTo(retained.baseOffset() + 2);
         for (var i = 0; i < 20; i++) {
             log.append(batch("other", 1), 1, 0);
         }

@@ -65,11 +65,11 @@ public abstract sealed class QuorumException extends MetadataException {
     public static final class ForeignDirectory extends QuorumException {
         private static final long serialVersionUID = 1;
 
-        public ForeignDirectory(Path directory, String what, String expected, String actual) {
+        public ForeignDirectory(Path directory, String key, String expected, String actual) {
             super(
                     directory
                             + " has "
-                            + what
+                            + key
                             + " "
                             + actual
                             + ", this node expects "
@@ -92,17 +92,17 @@ public abstract sealed class QuorumException extends MetadataException {
     }
 
     /// The quorum's port cannot be bound.
-    public static final class PortTaken extends QuorumException {
+    public static final class BindFailed extends QuorumException {
         private static final long serialVersionUID = 1;
 
-        public PortTaken(String host, int port, Throwable cause) {
+        public BindFailed(String host, int port, Throwable cause) {
             super(
                     "cannot listen for the metadata quorum on "
                             + host
                             + ":"
                             + port
                             + " (quorum.listen.address): "
-                            + ListenErrors.describe(host, cause),
+                            + BindErrorMessages.describe(host, cause),
                     cause);
         }
     }
@@ -111,7 +111,7 @@ public abstract sealed class QuorumException extends MetadataException {
     public static final class Corrupt extends QuorumException {
         private static final long serialVersionUID = 1;
 
-        private final String what;
+        private final String description;
 
         public Corrupt(Path file, String detail) {
             super(
@@ -119,12 +119,12 @@ public abstract sealed class QuorumException extends MetadataException {
                             + " is corrupt: "
                             + detail
                             + ": restore it from a copy, or replace this node");
-            this.what = file + ": " + detail;
+            this.description = file + ": " + detail;
         }
 
         /// The file and what is wrong with it, without advice.
-        public String what() {
-            return what;
+        public String description() {
+            return description;
         }
     }
 
@@ -132,10 +132,10 @@ public abstract sealed class QuorumException extends MetadataException {
     public static final class Io extends QuorumException {
         private static final long serialVersionUID = 1;
 
-        public Io(Path path, String what, Throwable cause) {
+        public Io(Path path, String operation, Throwable cause) {
             super(
                     "cannot "
-                            + what
+                            + operation
                             + " "
                             + path
                             + ": "

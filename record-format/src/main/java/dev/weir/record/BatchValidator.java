@@ -3,11 +3,11 @@ package dev.weir.record;
 
 import static dev.weir.record.RecordBatchFormat.*;
 
-import dev.weir.record.BatchCheck.Malformed;
-import dev.weir.record.BatchCheck.RecordTooLarge;
-import dev.weir.record.BatchCheck.TooLarge;
-import dev.weir.record.BatchCheck.UnfoldsTooFar;
-import dev.weir.record.BatchCheck.Valid;
+import dev.weir.record.BatchValidationResult.DecompressedTooLarge;
+import dev.weir.record.BatchValidationResult.Malformed;
+import dev.weir.record.BatchValidationResult.RecordTooLarge;
+import dev.weir.record.BatchValidationResult.TooLarge;
+import dev.weir.record.BatchValidationResult.Valid;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -39,20 +39,20 @@ public final class BatchValidator {
     /// them.
     ///
     /// @param buffer big-endian
-    /// @param at absolute index of the first byte sent
+    /// @param position absolute index of the first byte sent
     /// @param lengthBytes bytes sent
     /// @param maxBatchBytes largest batch taken, inclusive
     /// @return `WrongMaxTimestamp` if the batch is valid except for that header field
-    public static BatchCheck checkForAppend(
-            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes) {
-        return check(buffer, at, lengthBytes, maxBatchBytes, Mode.APPEND);
+    public static BatchValidationResult checkForAppend(
+            ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes) {
+        return check(buffer, position, lengthBytes, maxBatchBytes, Mode.APPEND);
     }
 
     /// As [#checkForAppend], for a compacted topic: returns `MissingKeys` unless every record has a
     /// key. An empty key is a key.
-    public static BatchCheck checkForKeyedAppend(
-            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes) {
-        return check(buffer, at, lengthBytes, maxBatchBytes, Mode.KEYED_APPEND);
+    public static BatchValidationResult checkForKeyedAppend(
+            ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes) {
+        return check(buffer, position, lengthBytes, maxBatchBytes, Mode.KEYED_APPEND);
     }
 
     /// The check of a batch that keeps its offsets: one of another log, which may lack some.
@@ -60,13 +60,13 @@ public final class BatchValidator {
     /// As [#checkForAppend], but offset deltas only rise, up to `lastOffsetDelta`, and there may be
     /// no record at all: such a batch stands for offsets that have none. It belongs to no producer,
     /// and its time may be the one of the broker that took it.
-    public static BatchCheck checkForCopy(
-            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes) {
-        return check(buffer, at, lengthBytes, maxBatchBytes, Mode.COPY);
+    public static BatchValidationResult checkForCopy(
+            ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes) {
+        return check(buffer, position, lengthBytes, maxBatchBytes, Mode.COPY);
     }
 
-    private static BatchCheck check(
-            ByteBuffer buffer, int at, int lengthBytes, int maxBatchBytes, Mode mode) {
+    private static BatchValidationResult check(
+            ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes, Mode mode) {
         boolean isCopy = mode == Mode.COPY;
         if (lengthBytes > maxBatchBytes) {
             return new TooLarge(lengthBytes, maxBatchBytes);
@@ -75,7 +75,7 @@ public final class BatchValidator {
             return new Malformed(
                     "batch", lengthBytes + " bytes; the header alone has " + HEADER_BYTES);
         }
-        var batch = RecordBatch.peek(buffer, at);
+        var batch = RecordBatch.peek(buffer, position);
         if (batch.magic() != MAGIC) {
             return new Malformed(
                     "magic", "magic " + batch.magic() + "; only " + MAGIC + " is known");
@@ -93,17 +93,17 @@ public final class BatchValidator {
         if (crc != batch.crc()) {
             return wrongCrc(batch, crc);
         }
-        var malformed = headerFromProducer(batch, isCopy);
+        var malformed = checkProducerHeader(batch, isCopy);
         if (malformed instanceof Malformed || (isCopy && batch.recordCount() == 0)) {
             return malformed;
         }
-        int recordBytesMax = RecordLimits.recordBytesMax(maxBatchBytes);
-        try (var cursor = RecordCursor.toLookAt(batch, recordBytesMax)) {
-            return walk(batch, cursor, recordBytesMax, mode);
+        int maxRecordBytes = RecordLimits.maxRecordBytes(maxBatchBytes);
+        try (var cursor = RecordCursor.scanning(batch, maxRecordBytes)) {
+            return validateRecords(batch, cursor, maxRecordBytes, mode);
         } catch (CorruptBatchException e) {
             return new Malformed("records", e.getMessage() + "");
         } catch (DecompressedSizeExceededException e) {
-            return new UnfoldsTooFar(e.compressedBytes(), e.limitBytes());
+            return new DecompressedTooLarge(e.compressedBytes(), e.limitBytes());
         }
     }
 
@@ -111,22 +111,23 @@ public final class BatchValidator {
     /// Records are not walked.
     ///
     /// @param buffer big-endian
-    /// @param at absolute index of the batch's first byte; more may follow the batch
+    /// @param position absolute index of the batch's first byte; more may follow the batch
     /// @param maxBatchBytes largest batch there may be, inclusive
     /// @return `Malformed` for an incomplete batch as well
-    public static BatchCheck checkStored(ByteBuffer buffer, int at, int maxBatchBytes) {
-        var header = checkStoredHeader(buffer, at, maxBatchBytes);
+    public static BatchValidationResult checkStored(
+            ByteBuffer buffer, int position, int maxBatchBytes) {
+        var header = checkStoredHeader(buffer, position, maxBatchBytes);
         if (!(header instanceof Valid valid)) {
             return header;
         }
         var batch = valid.batch();
-        if (batch.sizeBytes() > buffer.limit() - at) {
+        if (batch.sizeBytes() > buffer.limit() - position) {
             return new Malformed(
                     "batchLength",
                     "batchLength "
                             + batch.batchLength()
                             + " with "
-                            + (buffer.limit() - at)
+                            + (buffer.limit() - position)
                             + " bytes at hand");
         }
         int crc = batch.computeCrc();
@@ -137,24 +138,26 @@ public final class BatchValidator {
     /// much to read.
     ///
     /// @param buffer big-endian
-    /// @param at absolute index of the batch's first byte
+    /// @param position absolute index of the batch's first byte
     /// @param maxBatchBytes largest batch there may be, inclusive
     /// @return `Valid` with a view of which only the header may be read
-    public static BatchCheck checkStoredHeader(ByteBuffer buffer, int at, int maxBatchBytes) {
-        var framing = checkFraming(buffer, at, maxBatchBytes);
+    public static BatchValidationResult checkStoredHeader(
+            ByteBuffer buffer, int position, int maxBatchBytes) {
+        var framing = checkFraming(buffer, position, maxBatchBytes);
         return framing instanceof Valid valid ? checkCounts(valid.batch()) : framing;
     }
 
     /// Checks only the fields that delimit a batch: the magic byte and the length.
     ///
     /// @param maxBatchBytes the largest size of the batch, including its header
-    public static BatchCheck checkFraming(ByteBuffer buffer, int at, int maxBatchBytes) {
-        if (buffer.limit() - at < HEADER_BYTES) {
+    public static BatchValidationResult checkFraming(
+            ByteBuffer buffer, int position, int maxBatchBytes) {
+        if (buffer.limit() - position < HEADER_BYTES) {
             return new Malformed(
                     "batch",
-                    (buffer.limit() - at) + " bytes; the header alone has " + HEADER_BYTES);
+                    (buffer.limit() - position) + " bytes; the header alone has " + HEADER_BYTES);
         }
-        var batch = RecordBatch.peek(buffer, at);
+        var batch = RecordBatch.peek(buffer, position);
         if (batch.magic() != MAGIC) {
             return new Malformed(
                     "magic", "magic " + batch.magic() + "; only " + MAGIC + " is known");
@@ -174,7 +177,7 @@ public final class BatchValidator {
         return new Valid(batch);
     }
 
-    private static BatchCheck checkCounts(RecordBatch batch) {
+    private static BatchValidationResult checkCounts(RecordBatch batch) {
         if (batch.baseOffset() < 0
                 || batch.lastOffsetDelta() < 0
                 || batch.baseOffset() > Long.MAX_VALUE - 1 - batch.lastOffsetDelta()) {
@@ -205,7 +208,7 @@ public final class BatchValidator {
                         + Integer.toHexString(computed));
     }
 
-    private static BatchCheck headerFromProducer(RecordBatch batch, boolean isCopy) {
+    private static BatchValidationResult checkProducerHeader(RecordBatch batch, boolean isCopy) {
         int attributes = batch.attributes();
         if (Compression.forId(attributes & COMPRESSION_MASK).isEmpty()) {
             return new Malformed("attributes", "unknown codec " + (attributes & COMPRESSION_MASK));
@@ -227,7 +230,7 @@ public final class BatchValidator {
                             + ": only the codec is a producer's to set");
         }
         if (isCopy) {
-            return headerOfCopy(batch);
+            return checkCopiedHeader(batch);
         }
         if (batch.recordCount() < 1) {
             return new Malformed(
@@ -241,10 +244,10 @@ public final class BatchValidator {
                             + " with recordCount "
                             + batch.recordCount());
         }
-        return producerFields(batch);
+        return checkProducerFields(batch);
     }
 
-    private static BatchCheck headerOfCopy(RecordBatch batch) {
+    private static BatchValidationResult checkCopiedHeader(RecordBatch batch) {
         if (batch.hasProducerId()) {
             return new Malformed("producerId", "a batch that keeps its offsets has no producer");
         }
@@ -257,7 +260,7 @@ public final class BatchValidator {
         return checkCounts(batch);
     }
 
-    private static BatchCheck producerFields(RecordBatch batch) {
+    private static BatchValidationResult checkProducerFields(RecordBatch batch) {
         if (batch.producerId() < NO_PRODUCER_ID) {
             return new Malformed("producerId", "producerId " + batch.producerId());
         }
@@ -276,8 +279,8 @@ public final class BatchValidator {
         return new Valid(batch);
     }
 
-    private static BatchCheck walk(
-            RecordBatch batch, RecordCursor cursor, int recordBytesMax, Mode mode) {
+    private static BatchValidationResult validateRecords(
+            RecordBatch batch, RecordCursor cursor, int maxRecordBytes, Mode mode) {
         boolean isCopy = mode == Mode.COPY;
         long baseTimestampMs = batch.baseTimestampMs();
         long maxTimestampMs = RecordBatchFormat.NO_TIMESTAMP_MS;
@@ -291,10 +294,10 @@ public final class BatchValidator {
             } catch (CorruptBatchException e) {
                 return new Malformed("records", "record " + i + ": " + e.getMessage());
             } catch (RecordTooLargeException e) {
-                return new RecordTooLarge(i, e.sizeBytes(), recordBytesMax);
+                return new RecordTooLarge(i, e.sizeBytes(), maxRecordBytes);
             }
-            if (cursor.messageBytes() > recordBytesMax) {
-                return new RecordTooLarge(i, cursor.messageBytes(), recordBytesMax);
+            if (cursor.messageBytes() > maxRecordBytes) {
+                return new RecordTooLarge(i, cursor.messageBytes(), maxRecordBytes);
             }
             boolean isInOrder =
                     isCopy
@@ -309,7 +312,7 @@ public final class BatchValidator {
             maxTimestampMs = Math.max(maxTimestampMs, baseTimestampMs + cursor.timestampDelta());
             if (mode == Mode.KEYED_APPEND && !cursor.hasKey()) {
                 keylessCount++;
-                if (keylessCount <= BatchCheck.MissingKeys.INDEXES_MAX) {
+                if (keylessCount <= BatchValidationResult.MissingKeys.MAX_INDEXES) {
                     keyless.add(i);
                 }
             }
@@ -319,7 +322,7 @@ public final class BatchValidator {
                     "records", "more bytes after the last of " + recordCount + " records");
         }
         if (keylessCount > 0) {
-            return new BatchCheck.MissingKeys(keylessCount, List.copyOf(keyless));
+            return new BatchValidationResult.MissingKeys(keylessCount, List.copyOf(keyless));
         }
         // Only a copy keeps a log append time. Any other batch may have one from an earlier
         // attempt: a leader stamps in place, and the same bytes are forwarded again if it loses
@@ -329,7 +332,7 @@ public final class BatchValidator {
                         ? maxTimestampMs != batch.maxTimestampMs()
                         : !isCopy;
         if (isWrong) {
-            return new BatchCheck.WrongMaxTimestamp(batch, maxTimestampMs);
+            return new BatchValidationResult.WrongMaxTimestamp(batch, maxTimestampMs);
         }
         return new Valid(batch);
     }

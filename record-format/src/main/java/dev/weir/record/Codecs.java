@@ -27,11 +27,11 @@ import java.util.zip.GZIPOutputStream;
 /// windows, which their formats bound (zstd 128 MiB, lz4 4 MiB, deflate 32 KiB).
 final class Codecs {
 
-    private static final int SPARE_MAX = 4;
+    private static final int MAX_POOLED = 4;
 
     /// Decompressors of zstd for the next batches: to make one takes longer than a small batch. Its
     /// own monitor guards it.
-    private static final ArrayDeque<ZstdInputStream> SPARE = new ArrayDeque<>(SPARE_MAX);
+    private static final ArrayDeque<ZstdInputStream> ZSTD_POOL = new ArrayDeque<>(MAX_POOLED);
 
     private Codecs() {}
 
@@ -69,27 +69,27 @@ final class Codecs {
             case GZIP -> new GZIPInputStream(input(block));
             case SNAPPY -> SnappyFraming.decompressing(block);
             case LZ4 -> new LZ4FrameInputStream(input(block));
-            case ZSTD -> new ZstdBlock(input(block));
+            case ZSTD -> new PooledZstdInputStream(input(block));
         };
     }
 
     /// One block of zstd, by a decompressor that is used again.
-    private static final class ZstdBlock extends InputStream {
+    private static final class PooledZstdInputStream extends InputStream {
 
         private @Nullable ZstdInputStream stream;
 
-        ZstdBlock(InputStream block) throws IOException {
-            ZstdInputStream spare;
-            synchronized (SPARE) {
-                spare = SPARE.poll();
+        PooledZstdInputStream(InputStream block) throws IOException {
+            ZstdInputStream pooled;
+            synchronized (ZSTD_POOL) {
+                pooled = ZSTD_POOL.poll();
             }
-            if (spare == null) {
+            if (pooled == null) {
                 // With a finalizer: not everybody who stops before the end closes what he reads.
-                spare = new ZstdInputStream(block);
+                pooled = new ZstdInputStream(block);
             } else {
-                spare.resetSession(block);
+                pooled.resetSession(block);
             }
-            stream = spare;
+            stream = pooled;
         }
 
         @Override
@@ -118,9 +118,9 @@ final class Codecs {
             }
             // It forgets the batch.
             used.resetSession(nullInputStream());
-            synchronized (SPARE) {
-                if (SPARE.size() < SPARE_MAX) {
-                    SPARE.push(used);
+            synchronized (ZSTD_POOL) {
+                if (ZSTD_POOL.size() < MAX_POOLED) {
+                    ZSTD_POOL.push(used);
                     return;
                 }
             }
@@ -141,7 +141,7 @@ final class Codecs {
 
     private static byte[] stream(byte[] block, int from, int length, Encoder encoder) {
         var bytes = new ByteArrayOutputStream(Math.max(256, length / 2));
-        try (var out = encoder.on(bytes)) {
+        try (var out = encoder.wrap(bytes)) {
             out.write(block, from, length);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // memory does not fail
@@ -161,6 +161,6 @@ final class Codecs {
 
     /// Opens a compressing stream.
     private interface Encoder {
-        OutputStream on(OutputStream out) throws IOException;
+        OutputStream wrap(OutputStream out) throws IOException;
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// A compressed batch becomes larger than [RecordLimits#BATCH_BYTES_MAX]. Found while it is being
+/// A compressed batch becomes larger than [RecordLimits#MAX_BATCH_BYTES]. Found while it is being
 /// decompressed.
 public final class DecompressedSizeExceededException extends RecordFormatException {
 

@@ -16,22 +16,22 @@ import java.util.zip.CRC32C;
 public final class RecordBatch {
 
     private final ByteBuffer buffer;
-    private final int at;
+    private final int position;
 
-    private RecordBatch(ByteBuffer buffer, int at) {
+    private RecordBatch(ByteBuffer buffer, int position) {
         this.buffer = buffer;
-        this.at = at;
+        this.position = position;
     }
 
     /// A view of the complete batch that begins at an index.
     ///
     /// @param buffer big-endian
-    /// @param at absolute index of the batch's first byte
+    /// @param position absolute index of the batch's first byte
     /// @throws CorruptBatchException if the header or the length it names reaches beyond the
     ///   buffer's limit
-    public static RecordBatch at(ByteBuffer buffer, int at) {
-        var batch = peek(buffer, at);
-        int available = buffer.limit() - at;
+    public static RecordBatch at(ByteBuffer buffer, int position) {
+        var batch = peek(buffer, position);
+        int available = buffer.limit() - position;
         int batchLength = batch.batchLength();
         if (batchLength < HEADER_BYTES - LENGTH_PREFIX_BYTES
                 || batchLength > available - LENGTH_PREFIX_BYTES) {
@@ -46,46 +46,50 @@ public final class RecordBatch {
     /// values yet.
     ///
     /// @param buffer big-endian
-    /// @param at absolute index of the batch's first byte
+    /// @param position absolute index of the batch's first byte
     /// @throws CorruptBatchException if fewer than the header's bytes lie before the buffer's limit
-    public static RecordBatch peek(ByteBuffer buffer, int at) {
+    public static RecordBatch peek(ByteBuffer buffer, int position) {
         if (buffer.order() != ByteOrder.BIG_ENDIAN) {
             throw new IllegalArgumentException("buffer is not big-endian");
         }
-        if (at < 0 || at > buffer.limit() - HEADER_BYTES) {
+        if (position < 0 || position > buffer.limit() - HEADER_BYTES) {
             throw new CorruptBatchException(
                     "no batch header at "
-                            + at
+                            + position
                             + ": "
-                            + (buffer.limit() - at)
+                            + (buffer.limit() - position)
                             + " bytes, "
                             + HEADER_BYTES
                             + " needed");
         }
-        return new RecordBatch(buffer, at);
+        return new RecordBatch(buffer, position);
     }
 
     /// Writes the two fields that a leader gives a batch. They are outside the CRC.
     ///
-    /// @param at absolute index of the batch's first byte
+    /// @param position absolute index of the batch's first byte
     /// @param baseOffset offset of its first record
     /// @param leaderEpoch epoch of the leader that appends
-    public static void stamp(ByteBuffer buffer, int at, long baseOffset, int leaderEpoch) {
-        buffer.putLong(at + BASE_OFFSET_AT, baseOffset);
-        buffer.putInt(at + LEADER_EPOCH_AT, leaderEpoch);
+    public static void stamp(ByteBuffer buffer, int position, long baseOffset, int leaderEpoch) {
+        buffer.putLong(position + BASE_OFFSET_POSITION, baseOffset);
+        buffer.putInt(position + LEADER_EPOCH_POSITION, leaderEpoch);
     }
 
     /// Writes a producer's identity into a batch and computes its CRC anew.
     ///
-    /// @param at absolute index of the batch's first byte; the whole batch is in the buffer
+    /// @param position absolute index of the batch's first byte; the whole batch is in the buffer
     /// @param producerId -1 for none, then the other two are -1 as well
     /// @param baseSequence sequence of the first record
     public static void stampProducer(
-            ByteBuffer buffer, int at, long producerId, short producerEpoch, int baseSequence) {
-        buffer.putLong(at + PRODUCER_ID_AT, producerId);
-        buffer.putShort(at + PRODUCER_EPOCH_AT, producerEpoch);
-        buffer.putInt(at + BASE_SEQUENCE_AT, baseSequence);
-        buffer.putInt(at + CRC_AT, RecordBatch.at(buffer, at).computeCrc());
+            ByteBuffer buffer,
+            int position,
+            long producerId,
+            short producerEpoch,
+            int baseSequence) {
+        buffer.putLong(position + PRODUCER_ID_POSITION, producerId);
+        buffer.putShort(position + PRODUCER_EPOCH_POSITION, producerEpoch);
+        buffer.putInt(position + BASE_SEQUENCE_POSITION, baseSequence);
+        buffer.putInt(position + CRC_POSITION, RecordBatch.at(buffer, position).computeCrc());
     }
 
     /// Writes `maxTimestampMs` and the timestamp type into the header and recomputes the CRC. The
@@ -93,9 +97,10 @@ public final class RecordBatch {
     public void stampMaxTimestamp(TimestampType type, long maxTimestampMs) {
         int flag = type == TimestampType.LOG_APPEND_TIME ? LOG_APPEND_TIME_MASK : 0;
         buffer.putShort(
-                at + ATTRIBUTES_AT, (short) ((attributes() & ~LOG_APPEND_TIME_MASK) | flag));
-        buffer.putLong(at + MAX_TIMESTAMP_MS_AT, maxTimestampMs);
-        buffer.putInt(at + CRC_AT, computeCrc());
+                position + ATTRIBUTES_POSITION,
+                (short) ((attributes() & ~LOG_APPEND_TIME_MASK) | flag));
+        buffer.putLong(position + MAX_TIMESTAMP_POSITION, maxTimestampMs);
+        buffer.putInt(position + CRC_POSITION, computeCrc());
     }
 
     /// The buffer that this view looks into.
@@ -105,17 +110,17 @@ public final class RecordBatch {
 
     /// Absolute index of the batch's first byte in [#buffer].
     public int position() {
-        return at;
+        return position;
     }
 
     /// Offset of the first record.
     public long baseOffset() {
-        return buffer.getLong(at + BASE_OFFSET_AT);
+        return buffer.getLong(position + BASE_OFFSET_POSITION);
     }
 
     /// Bytes that follow the length field, as the header says.
     public int batchLength() {
-        return buffer.getInt(at + BATCH_LENGTH_AT);
+        return buffer.getInt(position + BATCH_LENGTH_POSITION);
     }
 
     /// Size of the whole batch in bytes, as the header says.
@@ -124,20 +129,20 @@ public final class RecordBatch {
     }
 
     public int leaderEpoch() {
-        return buffer.getInt(at + LEADER_EPOCH_AT);
+        return buffer.getInt(position + LEADER_EPOCH_POSITION);
     }
 
     public byte magic() {
-        return buffer.get(at + MAGIC_AT);
+        return buffer.get(position + MAGIC_POSITION);
     }
 
     /// The CRC-32C that the header holds.
     public int crc() {
-        return buffer.getInt(at + CRC_AT);
+        return buffer.getInt(position + CRC_POSITION);
     }
 
     public short attributes() {
-        return buffer.getShort(at + ATTRIBUTES_AT);
+        return buffer.getShort(position + ATTRIBUTES_POSITION);
     }
 
     /// The codec of the records.
@@ -165,7 +170,7 @@ public final class RecordBatch {
     }
 
     public int lastOffsetDelta() {
-        return buffer.getInt(at + LAST_OFFSET_DELTA_AT);
+        return buffer.getInt(position + LAST_OFFSET_DELTA_POSITION);
     }
 
     /// Offset of the last record, inclusive.
@@ -179,15 +184,15 @@ public final class RecordBatch {
     }
 
     public long baseTimestampMs() {
-        return buffer.getLong(at + BASE_TIMESTAMP_MS_AT);
+        return buffer.getLong(position + BASE_TIMESTAMP_POSITION);
     }
 
     public long maxTimestampMs() {
-        return buffer.getLong(at + MAX_TIMESTAMP_MS_AT);
+        return buffer.getLong(position + MAX_TIMESTAMP_POSITION);
     }
 
     public long producerId() {
-        return buffer.getLong(at + PRODUCER_ID_AT);
+        return buffer.getLong(position + PRODUCER_ID_POSITION);
     }
 
     public boolean hasProducerId() {
@@ -195,39 +200,41 @@ public final class RecordBatch {
     }
 
     public short producerEpoch() {
-        return buffer.getShort(at + PRODUCER_EPOCH_AT);
+        return buffer.getShort(position + PRODUCER_EPOCH_POSITION);
     }
 
     public int baseSequence() {
-        return buffer.getInt(at + BASE_SEQUENCE_AT);
+        return buffer.getInt(position + BASE_SEQUENCE_POSITION);
     }
 
     /// Sequence of the last record, inclusive; sequences go from 2^31-1 to 0.
     public int lastSequence() {
         int first = baseSequence();
-        return first == NO_SEQUENCE ? NO_SEQUENCE : Sequences.plus(first, lastOffsetDelta());
+        return first == NO_SEQUENCE
+                ? NO_SEQUENCE
+                : ProducerSequences.plus(first, lastOffsetDelta());
     }
 
     public int recordCount() {
-        return buffer.getInt(at + RECORD_COUNT_AT);
+        return buffer.getInt(position + RECORD_COUNT_POSITION);
     }
 
     /// CRC-32C over the bytes that the CRC covers. Reads the whole batch, which must be in the
     /// buffer.
     public int computeCrc() {
         var crc = new CRC32C();
-        crc.update(buffer.slice(at + CRC_COVERS_FROM, sizeBytes() - CRC_COVERS_FROM));
+        crc.update(buffer.slice(position + CRC_RANGE_START, sizeBytes() - CRC_RANGE_START));
         return (int) crc.getValue();
     }
 
     /// The block of records as it is in the batch, compressed or not. Shares the bytes.
     public ByteBuffer records() {
-        return buffer.slice(at + HEADER_BYTES, sizeBytes() - HEADER_BYTES);
+        return buffer.slice(position + HEADER_BYTES, sizeBytes() - HEADER_BYTES);
     }
 
     /// The whole batch. Shares the bytes.
     public ByteBuffer bytes() {
-        return buffer.slice(at, sizeBytes());
+        return buffer.slice(position, sizeBytes());
     }
 
     /// The fields, for logs and tools.

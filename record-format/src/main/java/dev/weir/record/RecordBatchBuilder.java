@@ -18,7 +18,7 @@ import java.util.List;
 /// them.
 public final class RecordBatchBuilder {
 
-    private static final int FIRST_BUFFER_BYTES = 4 * 1024;
+    private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
 
     private final Compression compression;
     private int limitBytes;
@@ -40,7 +40,7 @@ public final class RecordBatchBuilder {
         this(
                 compression,
                 limitBytes,
-                new byte[Math.max(HEADER_BYTES, Math.min(limitBytes, FIRST_BUFFER_BYTES))]);
+                new byte[Math.max(HEADER_BYTES, Math.min(limitBytes, INITIAL_BUFFER_BYTES))]);
     }
 
     /// An empty batch in lent memory.
@@ -59,7 +59,7 @@ public final class RecordBatchBuilder {
 
     /// Size that a batch of only this record has, uncompressed, in bytes. Above a builder's limit
     /// it never fits.
-    public static long sizeBytesOfOne(
+    public static long singleRecordBatchBytes(
             byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
         int body = bodyBytes(0L, 0, lengthOf(key), lengthOf(value), headers);
         return HEADER_BYTES + Varints.sizeOf(body) + (long) body;
@@ -74,13 +74,13 @@ public final class RecordBatchBuilder {
             byte @Nullable [] key,
             byte @Nullable [] value,
             List<RecordHeader> headers) {
-        int body = begin(timestampMs, lengthOf(key), lengthOf(value), headers);
+        int body = beginRecord(timestampMs, lengthOf(key), lengthOf(value), headers);
         if (body < 0) {
             return false;
         }
         put(key);
         put(value);
-        end(timestampMs, headers);
+        endRecord(timestampMs, headers);
         return true;
     }
 
@@ -93,13 +93,13 @@ public final class RecordBatchBuilder {
             @Nullable ByteBuffer key,
             @Nullable ByteBuffer value,
             List<RecordHeader> headers) {
-        int body = begin(timestampMs, lengthOf(key), lengthOf(value), headers);
+        int body = beginRecord(timestampMs, lengthOf(key), lengthOf(value), headers);
         if (body < 0) {
             return false;
         }
         put(key);
         put(value);
-        end(timestampMs, headers);
+        endRecord(timestampMs, headers);
         return true;
     }
 
@@ -168,17 +168,17 @@ public final class RecordBatchBuilder {
             }
         }
         var batch = ByteBuffer.wrap(buffer, 0, size);
-        batch.putLong(BASE_OFFSET_AT, 0)
-                .putInt(BATCH_LENGTH_AT, size - LENGTH_PREFIX_BYTES)
-                .putInt(LEADER_EPOCH_AT, NO_LEADER_EPOCH)
-                .put(MAGIC_AT, MAGIC)
+        batch.putLong(BASE_OFFSET_POSITION, 0)
+                .putInt(BATCH_LENGTH_POSITION, size - LENGTH_PREFIX_BYTES)
+                .putInt(LEADER_EPOCH_POSITION, NO_LEADER_EPOCH)
+                .put(MAGIC_POSITION, MAGIC)
                 .putShort(
-                        ATTRIBUTES_AT,
+                        ATTRIBUTES_POSITION,
                         (short) (actual.id() | (isTransactional ? TRANSACTIONAL_MASK : 0)))
-                .putInt(LAST_OFFSET_DELTA_AT, recordCount - 1)
-                .putLong(BASE_TIMESTAMP_MS_AT, baseTimestampMs)
-                .putLong(MAX_TIMESTAMP_MS_AT, maxTimestampMs)
-                .putInt(RECORD_COUNT_AT, recordCount);
+                .putInt(LAST_OFFSET_DELTA_POSITION, recordCount - 1)
+                .putLong(BASE_TIMESTAMP_POSITION, baseTimestampMs)
+                .putLong(MAX_TIMESTAMP_POSITION, maxTimestampMs)
+                .putInt(RECORD_COUNT_POSITION, recordCount);
         RecordBatch.stampProducer(batch, 0, producerId, producerEpoch, baseSequence);
         return batch;
     }
@@ -186,7 +186,7 @@ public final class RecordBatchBuilder {
     /// Writes a record up to its key.
     ///
     /// @return bytes of the record's body; -1 if there is no room
-    private int begin(
+    private int beginRecord(
             long timestampMs, int keyLength, int valueLength, List<RecordHeader> headers) {
         if (isBuilt) {
             throw new IllegalStateException("built already");
@@ -196,7 +196,7 @@ public final class RecordBatchBuilder {
         if (!fits(body)) {
             return -1;
         }
-        ensure(size + Varints.sizeOf(body) + body);
+        ensureCapacity(size + Varints.sizeOf(body) + body);
         int at = Varints.write(buffer, size, body);
         buffer[at++] = 0;
         at = Varints.write(buffer, at, timestampDelta);
@@ -204,7 +204,7 @@ public final class RecordBatchBuilder {
         return body;
     }
 
-    private void end(long timestampMs, List<RecordHeader> headers) {
+    private void endRecord(long timestampMs, List<RecordHeader> headers) {
         size = Varints.write(buffer, size, headers.size());
         for (int i = 0; i < headers.size(); i++) {
             var header = headers.get(i);
@@ -227,7 +227,7 @@ public final class RecordBatchBuilder {
         return body >= 0 && (long) size + Varints.sizeOf(body) + body <= limitBytes;
     }
 
-    private void ensure(int bytes) {
+    private void ensureCapacity(int bytes) {
         if (bytes > buffer.length) {
             buffer =
                     Arrays.copyOf(

@@ -41,19 +41,19 @@ package dev.weir.record;
 /// | headers          |         | key length, key (UTF-8), value length or -1, value |
 public final class RecordBatchFormat {
 
-    public static final int BASE_OFFSET_AT = 0;
-    public static final int BATCH_LENGTH_AT = 8;
-    public static final int LEADER_EPOCH_AT = 12;
-    public static final int MAGIC_AT = 16;
-    public static final int CRC_AT = 17;
-    public static final int ATTRIBUTES_AT = 21;
-    public static final int LAST_OFFSET_DELTA_AT = 23;
-    public static final int BASE_TIMESTAMP_MS_AT = 27;
-    public static final int MAX_TIMESTAMP_MS_AT = 35;
-    public static final int PRODUCER_ID_AT = 43;
-    public static final int PRODUCER_EPOCH_AT = 51;
-    public static final int BASE_SEQUENCE_AT = 53;
-    public static final int RECORD_COUNT_AT = 57;
+    public static final int BASE_OFFSET_POSITION = 0;
+    public static final int BATCH_LENGTH_POSITION = 8;
+    public static final int LEADER_EPOCH_POSITION = 12;
+    public static final int MAGIC_POSITION = 16;
+    public static final int CRC_POSITION = 17;
+    public static final int ATTRIBUTES_POSITION = 21;
+    public static final int LAST_OFFSET_DELTA_POSITION = 23;
+    public static final int BASE_TIMESTAMP_POSITION = 27;
+    public static final int MAX_TIMESTAMP_POSITION = 35;
+    public static final int PRODUCER_ID_POSITION = 43;
+    public static final int PRODUCER_EPOCH_POSITION = 51;
+    public static final int BASE_SEQUENCE_POSITION = 53;
+    public static final int RECORD_COUNT_POSITION = 57;
 
     /// Bytes of a batch before its first record.
     public static final int HEADER_BYTES = 61;
@@ -62,7 +62,7 @@ public final class RecordBatchFormat {
     public static final int LENGTH_PREFIX_BYTES = 12;
 
     /// First byte that the CRC covers.
-    public static final int CRC_COVERS_FROM = 21;
+    public static final int CRC_RANGE_START = 21;
 
     /// The only batch version there is here.
     public static final byte MAGIC = 2;

@@ -13,7 +13,7 @@ import java.util.List;
 final class RecordCursor implements AutoCloseable {
 
     private static final int ABSENT = -1;
-    private static final int VARINT_BYTES_MAX = 5;
+    private static final int MAX_VARINT_BYTES = 5;
 
     /// A header as a message takes at most so much more than here: tags, and lengths.
     private static final int HEADER_MESSAGE_BYTES = 8;
@@ -21,24 +21,25 @@ final class RecordCursor implements AutoCloseable {
     /// A record as a message takes at most so much more: tags, lengths, offset, time.
     private static final int RECORD_MESSAGE_BYTES = 48;
 
-    private final @Nullable Unfolding unfolding;
+    private final @Nullable DecompressionWindow window;
     private ByteBuffer buffer;
     private int end;
     private int next;
-    private int recordFrom;
+    private int recordPosition;
     private int messageBytes;
 
     private long timestampDelta;
     private int offsetDelta;
-    private int keyAt;
+    private int keyPosition;
     private int keyLength;
-    private int valueAt;
+    private int valuePosition;
     private int valueLength;
-    private int headersAt;
+    private int headersPosition;
     private int headerCount;
 
-    private RecordCursor(@Nullable Unfolding unfolding, ByteBuffer buffer, int from, int end) {
-        this.unfolding = unfolding;
+    private RecordCursor(
+            @Nullable DecompressionWindow window, ByteBuffer buffer, int from, int end) {
+        this.window = window;
         this.buffer = buffer;
         this.next = from;
         this.end = end;
@@ -47,25 +48,25 @@ final class RecordCursor implements AutoCloseable {
     /// A cursor before the first record. The records stay good as long as the batch's memory is,
     /// and decompressed ones for as long as somebody has them.
     ///
-    /// @param batchBytesMax largest size of compressed records when they are decompressed
-    static RecordCursor toKeep(RecordBatch batch, int batchBytesMax) {
+    /// @param maxBatchBytes largest size of compressed records when they are decompressed
+    static RecordCursor retaining(RecordBatch batch, int maxBatchBytes) {
         return batch.compression() == Compression.NONE
                 ? uncompressed(batch)
-                : new RecordCursor(Unfolding.toKeep(batch, batchBytesMax));
+                : new RecordCursor(DecompressionWindow.retaining(batch, maxBatchBytes));
     }
 
     /// A cursor before the first record, for one look at each: [#advance] may write over the record
     /// before. One at a time in a thread.
     ///
-    /// @param recordBytesMax largest compressed record
-    static RecordCursor toLookAt(RecordBatch batch, int recordBytesMax) {
+    /// @param maxRecordBytes largest compressed record
+    static RecordCursor scanning(RecordBatch batch, int maxRecordBytes) {
         return batch.compression() == Compression.NONE
                 ? uncompressed(batch)
-                : new RecordCursor(Unfolding.toLookAt(batch, recordBytesMax));
+                : new RecordCursor(DecompressionWindow.scanning(batch, maxRecordBytes));
     }
 
-    private RecordCursor(Unfolding unfolding) {
-        this(unfolding, unfolding.bytes(), 0, 0);
+    private RecordCursor(DecompressionWindow window) {
+        this(window, window.bytes(), 0, 0);
     }
 
     private static RecordCursor uncompressed(RecordBatch batch) {
@@ -78,8 +79,8 @@ final class RecordCursor implements AutoCloseable {
     ///
     /// @throws RecordFormatException if what comes next does not decompress
     boolean hasMore() {
-        if (unfolding != null && next == end) {
-            unfold(unfolding, 1);
+        if (window != null && next == end) {
+            fill(window, 1);
         }
         return next < end;
     }
@@ -91,14 +92,14 @@ final class RecordCursor implements AutoCloseable {
 
     /// The current record as it is stored, its length included.
     ByteBuffer bytes() {
-        return buffer.slice(recordFrom, next - recordFrom);
+        return buffer.slice(recordPosition, next - recordPosition);
     }
 
     /// Gives back what decompressing takes. A second call does nothing.
     @Override
     public void close() {
-        if (unfolding != null) {
-            unfolding.close();
+        if (window != null) {
+            window.close();
         }
     }
 
@@ -117,10 +118,10 @@ final class RecordCursor implements AutoCloseable {
     /// @throws DecompressedSizeExceededException if the batch is too large when decompressed
     /// @throws RecordTooLargeException if this record is
     void advance() {
-        if (unfolding != null) {
-            unfoldRecord(unfolding);
+        if (window != null) {
+            fillRecord(window);
         }
-        recordFrom = next;
+        recordPosition = next;
         int length = readVarint(end, "length");
         if (length < 0 || length > end - next) {
             throw new CorruptBatchException(
@@ -134,10 +135,10 @@ final class RecordCursor implements AutoCloseable {
         timestampDelta = readVarlong(recordEnd);
         offsetDelta = readVarint(recordEnd, "offsetDelta");
         keyLength = readLength(recordEnd, "keyLength");
-        keyAt = next;
+        keyPosition = next;
         next += Math.max(keyLength, 0);
         valueLength = readLength(recordEnd, "valueLength");
-        valueAt = next;
+        valuePosition = next;
         next += Math.max(valueLength, 0);
         headerCount = readVarint(recordEnd, "headerCount");
         // A header takes two bytes at least, so a count beyond the bytes is refused before it sizes
@@ -150,7 +151,7 @@ final class RecordCursor implements AutoCloseable {
                             + (recordEnd - next)
                             + " bytes left in the record");
         }
-        headersAt = next;
+        headersPosition = next;
         messageBytes = (int) Math.min(Integer.MAX_VALUE, length + (long) RECORD_MESSAGE_BYTES);
         for (int i = 0; i < headerCount; i++) {
             skipHeader(recordEnd);
@@ -166,20 +167,20 @@ final class RecordCursor implements AutoCloseable {
     }
 
     @Nullable ByteBuffer key() {
-        return keyLength == ABSENT ? null : buffer.slice(keyAt, keyLength);
+        return keyLength == ABSENT ? null : buffer.slice(keyPosition, keyLength);
     }
 
     @Nullable ByteBuffer value() {
-        return valueLength == ABSENT ? null : buffer.slice(valueAt, valueLength);
+        return valueLength == ABSENT ? null : buffer.slice(valuePosition, valueLength);
     }
 
     List<RecordHeader> headers() {
         if (headerCount == 0) {
             return List.of();
         }
-        int resumeAt = next;
+        int resumePosition = next;
         int recordEnd = next;
-        next = headersAt;
+        next = headersPosition;
         var headers = new ArrayList<RecordHeader>(headerCount);
         for (int i = 0; i < headerCount; i++) {
             int nameLength = readLength(recordEnd, "header key length");
@@ -193,7 +194,7 @@ final class RecordCursor implements AutoCloseable {
                             length == ABSENT ? null : buffer.slice(next, length)));
             next += Math.max(length, 0);
         }
-        next = resumeAt;
+        next = resumePosition;
         return List.copyOf(headers);
     }
 
@@ -214,18 +215,18 @@ final class RecordCursor implements AutoCloseable {
     }
 
     /// Has the next record in memory, as far as there is one: [#advance] says what is wrong.
-    private void unfoldRecord(Unfolding source) {
-        unfold(source, VARINT_BYTES_MAX);
+    private void fillRecord(DecompressionWindow source) {
+        fill(source, MAX_VARINT_BYTES);
         int at = next;
         int length = end > next ? readVarint(end, "length") : 0;
         int lengthBytes = next - at;
         next = at;
         if (length > end - at - lengthBytes) {
-            unfold(source, (int) Math.min(Integer.MAX_VALUE, (long) lengthBytes + length));
+            fill(source, (int) Math.min(Integer.MAX_VALUE, (long) lengthBytes + length));
         }
     }
 
-    private void unfold(Unfolding source, int wantedBytes) {
+    private void fill(DecompressionWindow source, int wantedBytes) {
         next = source.ensure(next, wantedBytes);
         buffer = source.bytes();
         end = source.end();

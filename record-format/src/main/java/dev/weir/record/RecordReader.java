@@ -13,7 +13,7 @@ import java.util.NoSuchElementException;
 /// at a time.
 ///
 /// `next` throws a [RecordFormatException] where the bytes stop being records, or are more than
-/// [RecordLimits#BATCH_BYTES_MAX]; the records returned before stand. Who stops before the last
+/// [RecordLimits#MAX_BATCH_BYTES]; the records returned before stand. Who stops before the last
 /// record closes the reader; otherwise it closes itself.
 public final class RecordReader implements Iterator<Record>, AutoCloseable {
 
@@ -41,18 +41,18 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
     ///
     /// @throws CorruptBatchException if magic, codec or count are none
     public static RecordReader open(RecordBatch batch) {
-        return open(batch, RecordLimits.BATCH_BYTES_MAX);
+        return open(batch, RecordLimits.MAX_BATCH_BYTES);
     }
 
-    static RecordReader open(RecordBatch batch, int batchBytesMax) {
+    static RecordReader open(RecordBatch batch, int maxBatchBytes) {
         if (batch.magic() != RecordBatchFormat.MAGIC) {
             throw new CorruptBatchException("magic " + batch.magic());
         }
         if (batch.recordCount() < 0) {
             throw new CorruptBatchException("recordCount " + batch.recordCount());
         }
-        var reader = new RecordReader(batch, RecordCursor.toKeep(batch, batchBytesMax));
-        reader.endAfterTheLastRecord();
+        var reader = new RecordReader(batch, RecordCursor.retaining(batch, maxBatchBytes));
+        reader.closeIfExhausted();
         return reader;
     }
 
@@ -88,7 +88,7 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
                         cursor.key(),
                         cursor.value(),
                         cursor.headers());
-        endAfterTheLastRecord();
+        closeIfExhausted();
         return record;
     }
 
@@ -107,7 +107,7 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         recordsRead++;
     }
 
-    private void endAfterTheLastRecord() {
+    private void closeIfExhausted() {
         if (recordsRead < recordCount) {
             return;
         }

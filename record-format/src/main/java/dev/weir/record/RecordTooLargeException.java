@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// A record above [RecordLimits#RECORD_BYTES_MAX], found before memory was taken for it.
+/// A record above [RecordLimits#MAX_RECORD_BYTES], found before memory was taken for it.
 final class RecordTooLargeException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

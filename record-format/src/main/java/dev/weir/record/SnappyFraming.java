@@ -23,7 +23,7 @@ final class SnappyFraming {
     private static final int CHUNK_BYTES = 32 * 1024;
 
     /// What snappy's format allows: three bytes stand for 64 at most.
-    private static final int RATIO_MAX = 22;
+    private static final int MAX_RATIO = 22;
 
     private SnappyFraming() {}
 
@@ -39,12 +39,16 @@ final class SnappyFraming {
         out.put(MAGIC).putInt(VERSION).putInt(VERSION);
         try {
             for (int done = 0; done < length; done += CHUNK_BYTES) {
-                int lengthAt = out.position();
+                int lengthPosition = out.position();
                 int chunk = Math.min(CHUNK_BYTES, length - done);
                 int size =
                         Snappy.compress(
-                                block, from + done, chunk, out.array(), lengthAt + Integer.BYTES);
-                out.putInt(lengthAt, size).position(lengthAt + Integer.BYTES + size);
+                                block,
+                                from + done,
+                                chunk,
+                                out.array(),
+                                lengthPosition + Integer.BYTES);
+                out.putInt(lengthPosition, size).position(lengthPosition + Integer.BYTES + size);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e); // memory does not fail
@@ -59,11 +63,11 @@ final class SnappyFraming {
     static InputStream decompressing(ByteBuffer block) {
         if (block.hasArray()) {
             int from = block.arrayOffset() + block.position();
-            return new Chunks(block.array(), from, from + block.remaining());
+            return new ChunkInputStream(block.array(), from, from + block.remaining());
         }
         var in = new byte[block.remaining()];
         block.get(block.position(), in);
-        return new Chunks(in, 0, in.length);
+        return new ChunkInputStream(in, 0, in.length);
     }
 
     private static boolean isFramed(byte[] in, int from, int end) {
@@ -71,7 +75,7 @@ final class SnappyFraming {
                 && Arrays.equals(in, from, from + MAGIC.length, MAGIC, 0, MAGIC.length);
     }
 
-    private static final class Chunks extends InputStream {
+    private static final class ChunkInputStream extends InputStream {
 
         private final byte[] in;
         private final int end;
@@ -79,9 +83,9 @@ final class SnappyFraming {
         private int next;
 
         /// What the reader had no room for.
-        private ByteBuffer left = ByteBuffer.allocate(0);
+        private ByteBuffer pending = ByteBuffer.allocate(0);
 
-        Chunks(byte[] in, int from, int end) {
+        ChunkInputStream(byte[] in, int from, int end) {
             this.in = in;
             this.end = end;
             this.isFramed = isFramed(in, from, end);
@@ -96,7 +100,7 @@ final class SnappyFraming {
 
         @Override
         public int read(byte[] to, int at, int length) throws IOException {
-            while (!left.hasRemaining()) {
+            while (!pending.hasRemaining()) {
                 if (next == end) {
                     return -1;
                 }
@@ -108,10 +112,10 @@ final class SnappyFraming {
                     return uncompress(from, chunk, to, at, claimed);
                 }
                 var memory = new byte[claimed];
-                left = ByteBuffer.wrap(memory, 0, uncompress(from, chunk, memory, 0, claimed));
+                pending = ByteBuffer.wrap(memory, 0, uncompress(from, chunk, memory, 0, claimed));
             }
-            int read = Math.min(length, left.remaining());
-            left.get(to, at, read);
+            int read = Math.min(length, pending.remaining());
+            pending.get(to, at, read);
             return read;
         }
 
@@ -128,7 +132,7 @@ final class SnappyFraming {
 
         private int uncompressedBytes(int from, int chunk) throws IOException {
             long claimed = Snappy.uncompressedLength(in, from, chunk);
-            if (claimed < 0 || claimed > (long) chunk * RATIO_MAX) {
+            if (claimed < 0 || claimed > (long) chunk * MAX_RATIO) {
                 throw new CorruptBatchException(
                         "snappy block of " + chunk + " bytes claims to be " + claimed);
             }

@@ -18,7 +18,7 @@ class ArchitectureTest {
                     .importPackages("dev.weir");
 
     @Test
-    void knowsOnlyTheJdkTheCodecsAndItself() {
+    void dependsOnlyOnJdkAndCodecLibraries() {
         classes()
                 .should()
                 .onlyDependOnClassesThat()
@@ -36,7 +36,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void keepsTheCodecsToTwoClasses() {
+    void onlyTwoClassesUseCodecLibraries() {
         noClasses()
                 .that()
                 .haveNameNotMatching(".*\\.(Codecs|SnappyFraming)(\\$.*)?")
@@ -47,7 +47,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void hasNeitherFilesNorThreadsNorClocks() {
+    void usesNoFilesThreadsOrClocks() {
         noClasses()
                 .should()
                 .dependOnClassesThat()

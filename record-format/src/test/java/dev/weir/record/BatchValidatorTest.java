@@ -6,9 +6,9 @@ import static dev.weir.record.RecordBatchFormat.*;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.record.BatchCheck.Malformed;
-import dev.weir.record.BatchCheck.TooLarge;
-import dev.weir.record.BatchCheck.Valid;
+import dev.weir.record.BatchValidationResult.Malformed;
+import dev.weir.record.BatchValidationResult.TooLarge;
+import dev.weir.record.BatchValidationResult.Valid;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +25,7 @@ class BatchValidatorTest {
     private static final int LIMIT_BYTES = 100_000;
 
     @Test
-    void takesAGoodBatchAnywhereInABufferAndLeavesThePositionAlone() {
+    void acceptsValidBatchAtAnyPositionWithoutMovingBuffer() {
         var good = batch(Compression.NONE);
         var buffer =
                 ByteBuffer.allocate(good.remaining() + 200).put(100, good, 0, good.remaining());
@@ -41,7 +41,7 @@ class BatchValidatorTest {
     }
 
     @Test
-    void refusesABatchAboveTheLimitAndTakesOneAtIt() {
+    void rejectsBatchAboveLimitAndAcceptsOneAtLimit() {
         var good = batch(Compression.NONE);
         int size = good.remaining();
 
@@ -54,7 +54,7 @@ class BatchValidatorTest {
     }
 
     @Test
-    void refusesTwoBatches() {
+    void rejectsTwoBatches() {
         var good = batch(Compression.NONE);
         var two =
                 ByteBuffer.allocate(2 * good.remaining())
@@ -69,16 +69,16 @@ class BatchValidatorTest {
     }
 
     @Test
-    void refusesOtherMagics() {
+    void rejectsUnknownMagic() {
         for (byte magic : new byte[] {-1, 0, 1, 3}) {
-            assertField("magic", changed(b -> b.put(MAGIC_AT, magic)));
+            assertField("magic", changed(b -> b.put(MAGIC_POSITION, magic)));
         }
     }
 
     @Test
-    void refusesAWrongCrc() {
+    void rejectsWrongCrc() {
         var bytes = batch(Compression.ZSTD);
-        bytes.putInt(CRC_AT, bytes.getInt(CRC_AT) + 1);
+        bytes.putInt(CRC_POSITION, bytes.getInt(CRC_POSITION) + 1);
 
         assertField("crc", bytes);
         assertThat(BatchValidator.checkStored(bytes, 0, LIMIT_BYTES))
@@ -87,47 +87,50 @@ class BatchValidatorTest {
     }
 
     @Test
-    void refusesAttributesThatAreNotAProducersToSet() {
+    void rejectsReservedAttributes() {
         for (int bit = 5; bit < 16; bit++) {
             int mask = 1 << bit;
-            assertField("attributes", changed(b -> b.putShort(ATTRIBUTES_AT, (short) mask)));
+            assertField("attributes", changed(b -> b.putShort(ATTRIBUTES_POSITION, (short) mask)));
         }
         for (int codec : List.of(5, 6, 7)) {
-            assertField("attributes", changed(b -> b.putShort(ATTRIBUTES_AT, (short) codec)));
+            assertField("attributes", changed(b -> b.putShort(ATTRIBUTES_POSITION, (short) codec)));
         }
     }
 
     @Test
-    void refusesACountThatDisagreesWithTheLastOffsetDelta() {
-        assertField("lastOffsetDelta", changed(b -> b.putInt(LAST_OFFSET_DELTA_AT, 4)));
-        assertField("lastOffsetDelta", changed(b -> b.putInt(LAST_OFFSET_DELTA_AT, -1)));
-        assertField("lastOffsetDelta", changed(b -> b.putInt(RECORD_COUNT_AT, 4)));
-        assertField(
-                "recordCount",
-                changed(b -> b.putInt(RECORD_COUNT_AT, 0).putInt(LAST_OFFSET_DELTA_AT, -1)));
+    void rejectsCountThatDisagreesWithLastOffsetDelta() {
+        assertField("lastOffsetDelta", changed(b -> b.putInt(LAST_OFFSET_DELTA_POSITION, 4)));
+        assertField("lastOffsetDelta", changed(b -> b.putInt(LAST_OFFSET_DELTA_POSITION, -1)));
+        assertField("lastOffsetDelta", changed(b -> b.putInt(RECORD_COUNT_POSITION, 4)));
         assertField(
                 "recordCount",
                 changed(
                         b ->
-                                b.putInt(RECORD_COUNT_AT, Integer.MIN_VALUE)
-                                        .putInt(LAST_OFFSET_DELTA_AT, Integer.MAX_VALUE)));
+                                b.putInt(RECORD_COUNT_POSITION, 0)
+                                        .putInt(LAST_OFFSET_DELTA_POSITION, -1)));
+        assertField(
+                "recordCount",
+                changed(
+                        b ->
+                                b.putInt(RECORD_COUNT_POSITION, Integer.MIN_VALUE)
+                                        .putInt(LAST_OFFSET_DELTA_POSITION, Integer.MAX_VALUE)));
     }
 
     @Test
-    void refusesAWrongCountOfACompressedBatchToo() {
-        var bytes = batch(Compression.LZ4).putInt(LAST_OFFSET_DELTA_AT, 4);
+    void rejectsWrongCountInCompressedBatch() {
+        var bytes = batch(Compression.LZ4).putInt(LAST_OFFSET_DELTA_POSITION, 4);
         fixCrc(bytes);
 
         assertField("lastOffsetDelta", bytes);
     }
 
     @Test
-    void refusesACopyOfMoreOffsetsThanACountCanHold() {
+    void rejectsCopyWithOverflowingOffsetDelta() {
         var bytes =
                 changed(
                         b ->
-                                b.putLong(PRODUCER_ID_AT, -1)
-                                        .putInt(LAST_OFFSET_DELTA_AT, Integer.MAX_VALUE));
+                                b.putLong(PRODUCER_ID_POSITION, -1)
+                                        .putInt(LAST_OFFSET_DELTA_POSITION, Integer.MAX_VALUE));
 
         assertThat(BatchValidator.checkForCopy(bytes, 0, bytes.remaining(), LIMIT_BYTES))
                 .isInstanceOfSatisfying(
@@ -135,18 +138,19 @@ class BatchValidatorTest {
     }
 
     @Test
-    void holdsProducerFieldsTogether() {
-        assertField("producerId", changed(b -> b.putLong(PRODUCER_ID_AT, -2)));
-        assertField("producerId", changed(b -> b.putLong(PRODUCER_ID_AT, Long.MIN_VALUE)));
-        assertField("producerEpoch", changed(b -> b.putShort(PRODUCER_EPOCH_AT, (short) -1)));
-        assertField("baseSequence", changed(b -> b.putInt(BASE_SEQUENCE_AT, -1)));
+    void rejectsInconsistentProducerFields() {
+        assertField("producerId", changed(b -> b.putLong(PRODUCER_ID_POSITION, -2)));
+        assertField("producerId", changed(b -> b.putLong(PRODUCER_ID_POSITION, Long.MIN_VALUE)));
+        assertField("producerEpoch", changed(b -> b.putShort(PRODUCER_EPOCH_POSITION, (short) -1)));
+        assertField("baseSequence", changed(b -> b.putInt(BASE_SEQUENCE_POSITION, -1)));
         assertThat(
                         check(
                                 changed(
                                         b ->
-                                                b.putLong(PRODUCER_ID_AT, -1)
-                                                        .putShort(PRODUCER_EPOCH_AT, (short) -1)
-                                                        .putInt(BASE_SEQUENCE_AT, -1))))
+                                                b.putLong(PRODUCER_ID_POSITION, -1)
+                                                        .putShort(
+                                                                PRODUCER_EPOCH_POSITION, (short) -1)
+                                                        .putInt(BASE_SEQUENCE_POSITION, -1))))
                 .isInstanceOf(Valid.class);
     }
 
@@ -159,41 +163,43 @@ class BatchValidatorTest {
 
         assertThat(BatchValidator.checkForCopy(bytes, 0, bytes.limit(), LIMIT_BYTES))
                 .isInstanceOf(Valid.class);
-        var wrong = (BatchCheck.WrongMaxTimestamp) check(bytes);
+        var wrong = (BatchValidationResult.WrongMaxTimestamp) check(bytes);
         wrong.batch().stampMaxTimestamp(TimestampType.CREATE_TIME, wrong.maxTimestampMs());
         assertThat(bytes).isEqualTo(original);
     }
 
     @Test
-    void reportsAMaxTimestampThatNoRecordHas() {
+    void reportsWrongMaxTimestamp() {
         for (long wrongMs : List.of(Long.MAX_VALUE, -1L)) {
-            assertThat(check(changed(b -> b.putLong(MAX_TIMESTAMP_MS_AT, wrongMs))))
-                    .isInstanceOf(BatchCheck.WrongMaxTimestamp.class);
+            assertThat(check(changed(b -> b.putLong(MAX_TIMESTAMP_POSITION, wrongMs))))
+                    .isInstanceOf(BatchValidationResult.WrongMaxTimestamp.class);
         }
     }
 
     @Test
-    void refusesOffsetDeltasThatAreNotDense() {
+    void rejectsNonConsecutiveOffsetDeltas() {
         // The first record: length (two bytes), attributes, timestamp delta (one byte), offset
         // delta.
         assertField("records", changed(b -> b.put(HEADER_BYTES + 4, (byte) 2)));
     }
 
     @Test
-    void refusesTransactionalBatchesWhileThereAreNoTransactions() {
-        var check = check(changed(b -> b.putShort(ATTRIBUTES_AT, (short) TRANSACTIONAL_MASK)));
+    void rejectsTransactionalBatches() {
+        var check =
+                check(changed(b -> b.putShort(ATTRIBUTES_POSITION, (short) TRANSACTIONAL_MASK)));
 
         assertThat(check)
                 .isInstanceOfSatisfying(
                         Malformed.class,
-                        refusal -> assertThat(refusal.reason()).contains("no transactions yet"));
+                        malformed ->
+                                assertThat(malformed.reason()).contains("no transactions yet"));
     }
 
     @ParameterizedTest
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void refusesCompressedRubbish(Compression codec) {
+    void rejectsUndecodableCompressedData(Compression codec) {
         var bytes = batch(codec);
         for (int i = HEADER_BYTES; i < bytes.limit(); i++) {
             bytes.put(i, (byte) 0xee);
@@ -207,38 +213,40 @@ class BatchValidatorTest {
 
     @ParameterizedTest
     @EnumSource(Compression.class)
-    void walksCompressedRecordsAsItDoesOthers(Compression codec) {
-        var oneLess = batch(codec).putInt(LAST_OFFSET_DELTA_AT, 1).putInt(RECORD_COUNT_AT, 2);
+    void validatesRecordsOfEveryCodec(Compression codec) {
+        var oneLess =
+                batch(codec).putInt(LAST_OFFSET_DELTA_POSITION, 1).putInt(RECORD_COUNT_POSITION, 2);
         fixCrc(oneLess);
-        var oneMore = batch(codec).putInt(LAST_OFFSET_DELTA_AT, 3).putInt(RECORD_COUNT_AT, 4);
+        var oneMore =
+                batch(codec).putInt(LAST_OFFSET_DELTA_POSITION, 3).putInt(RECORD_COUNT_POSITION, 4);
         fixCrc(oneMore);
-        var anotherTime = batch(codec).putLong(MAX_TIMESTAMP_MS_AT, 7);
+        var anotherTime = batch(codec).putLong(MAX_TIMESTAMP_POSITION, 7);
         fixCrc(anotherTime);
 
         assertField("records", oneLess);
         assertField("records", oneMore);
-        assertThat(check(anotherTime)).isInstanceOf(BatchCheck.WrongMaxTimestamp.class);
+        assertThat(check(anotherTime)).isInstanceOf(BatchValidationResult.WrongMaxTimestamp.class);
         assertThat(check(batch(codec))).isInstanceOf(Valid.class);
     }
 
     @ParameterizedTest
     @EnumSource(Compression.class)
     void stampingTheReportedMaxTimestampRestoresTheBatch(Compression codec) {
-        var unset = batch(codec).putLong(MAX_TIMESTAMP_MS_AT, -1);
+        var unset = batch(codec).putLong(MAX_TIMESTAMP_POSITION, -1);
         fixCrc(unset);
-        var wrong = (BatchCheck.WrongMaxTimestamp) check(unset);
+        var wrong = (BatchValidationResult.WrongMaxTimestamp) check(unset);
         wrong.batch().stampMaxTimestamp(TimestampType.CREATE_TIME, wrong.maxTimestampMs());
 
         assertThat(unset).isEqualTo(batch(codec));
 
-        var damaged = batch(codec).putLong(MAX_TIMESTAMP_MS_AT, -1);
+        var corrupt = batch(codec).putLong(MAX_TIMESTAMP_POSITION, -1);
 
-        assertField("crc", damaged);
+        assertField("crc", corrupt);
     }
 
     @ParameterizedTest
     @EnumSource(Compression.class)
-    void aStoredBatchIsKnownFromItsHeaderAlone(Compression codec) {
+    void validatesStoredHeaderWithoutRecords(Compression codec) {
         var bytes = batch(codec);
         RecordBatch.stamp(bytes, 0, 1_234, 5);
         var header = ByteBuffer.allocate(HEADER_BYTES).put(0, bytes, 0, HEADER_BYTES);
@@ -259,27 +267,28 @@ class BatchValidatorTest {
     }
 
     @Test
-    void storedHeadersWithoutSenseAreRefused() {
-        assertStoredHeader("baseOffset", b -> b.putLong(BASE_OFFSET_AT, -1));
-        assertStoredHeader("baseOffset", b -> b.putLong(BASE_OFFSET_AT, Long.MAX_VALUE - 1));
-        assertStoredHeader("baseOffset", b -> b.putInt(LAST_OFFSET_DELTA_AT, -1));
-        assertStoredHeader("batchLength", b -> b.putInt(BATCH_LENGTH_AT, -1));
+    void rejectsInvalidStoredHeaders() {
+        assertStoredHeader("baseOffset", b -> b.putLong(BASE_OFFSET_POSITION, -1));
+        assertStoredHeader("baseOffset", b -> b.putLong(BASE_OFFSET_POSITION, Long.MAX_VALUE - 1));
+        assertStoredHeader("baseOffset", b -> b.putInt(LAST_OFFSET_DELTA_POSITION, -1));
+        assertStoredHeader("batchLength", b -> b.putInt(BATCH_LENGTH_POSITION, -1));
         assertStoredHeader(
                 "batchLength",
-                b -> b.putInt(BATCH_LENGTH_AT, HEADER_BYTES - LENGTH_PREFIX_BYTES - 1));
-        assertStoredHeader("magic", b -> b.put(MAGIC_AT, (byte) 0));
-        assertStoredHeader("recordCount", b -> b.putInt(RECORD_COUNT_AT, -1));
-        assertStoredHeader("recordCount", b -> b.putInt(RECORD_COUNT_AT, 4));
+                b -> b.putInt(BATCH_LENGTH_POSITION, HEADER_BYTES - LENGTH_PREFIX_BYTES - 1));
+        assertStoredHeader("magic", b -> b.put(MAGIC_POSITION, (byte) 0));
+        assertStoredHeader("recordCount", b -> b.putInt(RECORD_COUNT_POSITION, -1));
+        assertStoredHeader("recordCount", b -> b.putInt(RECORD_COUNT_POSITION, 4));
         assertThat(
                         BatchValidator.checkStoredHeader(
-                                batch(Compression.NONE).putInt(BATCH_LENGTH_AT, Integer.MAX_VALUE),
+                                batch(Compression.NONE)
+                                        .putInt(BATCH_LENGTH_POSITION, Integer.MAX_VALUE),
                                 0,
                                 LIMIT_BYTES))
                 .isInstanceOf(TooLarge.class);
     }
 
     @Test
-    void batchesAreIteratedUpToTheFirstThatIsNotWhole() {
+    void iterationThrowsAtFirstIncompleteBatch() {
         var good = batch(Compression.NONE);
         var bytes = ByteBuffer.allocate(10 + 3 * good.remaining()).position(10);
         bytes.put(good.duplicate()).put(good.duplicate()).put(good.duplicate()).flip().position(10);
@@ -295,7 +304,7 @@ class BatchValidatorTest {
     }
 
     @Test
-    void aLittleEndianBufferIsACallersMistake() {
+    void rejectsLittleEndianBuffer() {
         var bytes = batch(Compression.NONE).order(ByteOrder.LITTLE_ENDIAN);
 
         assertThatThrownBy(() -> RecordBatch.peek(bytes, 0))
@@ -316,7 +325,7 @@ class BatchValidatorTest {
                         Malformed.class, m -> assertThat(m.field()).isEqualTo(field));
     }
 
-    private static BatchCheck check(ByteBuffer bytes) {
+    private static BatchValidationResult check(ByteBuffer bytes) {
         return BatchValidator.checkForAppend(bytes, 0, bytes.remaining(), LIMIT_BYTES);
     }
 
@@ -328,7 +337,7 @@ class BatchValidatorTest {
     }
 
     private static void fixCrc(ByteBuffer bytes) {
-        bytes.putInt(CRC_AT, RecordBatch.at(bytes, 0).computeCrc());
+        bytes.putInt(CRC_POSITION, RecordBatch.at(bytes, 0).computeCrc());
     }
 
     /// Three records; of any codec, because they shrink.

@@ -72,15 +72,15 @@ final class KafkaOracle {
         throw new IllegalArgumentException("magic " + batch.magic());
     }
 
-    /// Whether Kafka takes the batch: see [#refusal].
+    /// Whether Kafka takes the batch: see [#rejectionReason].
     static boolean accepts(ByteBuffer bytes) {
-        return refusal(bytes) == null;
+        return rejectionReason(bytes) == null;
     }
 
     /// Why Kafka refuses the batch; `null` if it takes it: it is one, valid, every record can be
     /// read, and the checks of the header that Kafka's broker makes of a client's batch
     /// (LogValidator, not in the client library) hold.
-    static String refusal(ByteBuffer bytes) {
+    static String rejectionReason(ByteBuffer bytes) {
         try {
             var batch = batch(bytes);
             read(bytes);

@@ -5,8 +5,8 @@ import static dev.weir.record.RecordBatchFormat.*;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.record.BatchCheck.Malformed;
-import dev.weir.record.BatchCheck.Valid;
+import dev.weir.record.BatchValidationResult.Malformed;
+import dev.weir.record.BatchValidationResult.Valid;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,34 +39,34 @@ class MalformedBatchTest {
                     Compression.NONE, 9, (short) 0, 0, TestRecord.random(new Random(77), 12, 40));
 
     @Test
-    void everyTruncationIsRefusedByBoth() {
+    void bothRejectEveryTruncation() {
         for (int length = 0; length < batch.remaining(); length++) {
-            var cut = ByteBuffer.wrap(batch.array(), batch.arrayOffset(), length).slice();
-            assertThat(check(cut)).as("cut at %d", length).isInstanceOf(Malformed.class);
-            assertThat(KafkaOracle.accepts(cut)).as("cut at %d", length).isFalse();
-            assertThat(BatchValidator.checkStored(cut, 0, LIMIT_BYTES))
+            var truncated = ByteBuffer.wrap(batch.array(), batch.arrayOffset(), length).slice();
+            assertThat(check(truncated)).as("cut at %d", length).isInstanceOf(Malformed.class);
+            assertThat(KafkaOracle.accepts(truncated)).as("cut at %d", length).isFalse();
+            assertThat(BatchValidator.checkStored(truncated, 0, LIMIT_BYTES))
                     .isInstanceOf(Malformed.class);
         }
     }
 
     @Test
-    void everyTruncationWithAMatchingHeaderIsRefusedByBoth() {
+    void bothRejectTruncationWithMatchingHeader() {
         for (int length = HEADER_BYTES; length < batch.remaining(); length++) {
-            var cut =
+            var truncated =
                     copy(batch)
                             .limit(length)
                             .slice()
-                            .putInt(BATCH_LENGTH_AT, length - LENGTH_PREFIX_BYTES);
-            fixCrc(cut);
-            assertThat(check(cut)).as("cut at %d", length).isInstanceOf(Malformed.class);
-            assertThat(KafkaOracle.accepts(cut)).as("cut at %d", length).isFalse();
-            assertThat(readerRefuses(cut)).as("cut at %d", length).isTrue();
+                            .putInt(BATCH_LENGTH_POSITION, length - LENGTH_PREFIX_BYTES);
+            fixCrc(truncated);
+            assertThat(check(truncated)).as("cut at %d", length).isInstanceOf(Malformed.class);
+            assertThat(KafkaOracle.accepts(truncated)).as("cut at %d", length).isFalse();
+            assertThat(readerRejects(truncated)).as("cut at %d", length).isTrue();
         }
     }
 
     @Test
-    void anyByteTheCrcCoversIsRefusedByBothWhenItChanges() {
-        for (int at = MAGIC_AT; at < batch.remaining(); at++) {
+    void bothRejectChangeToAnyChecksummedByte() {
+        for (int at = MAGIC_POSITION; at < batch.remaining(); at++) {
             var changed = copy(batch);
             changed.put(at, (byte) (changed.get(at) ^ 0x41));
             assertThat(check(changed)).as("byte %d", at).isInstanceOf(Malformed.class);
@@ -75,36 +75,36 @@ class MalformedBatchTest {
     }
 
     @Test
-    void trailingBytesAreRefusedByBoth() {
+    void bothRejectTrailingBytes() {
         var longer = ByteBuffer.allocate(batch.remaining() + 3).put(0, batch, 0, batch.remaining());
         assertThat(check(longer)).isInstanceOf(Malformed.class);
         assertThat(KafkaOracle.accepts(longer)).isFalse();
 
-        longer.putInt(BATCH_LENGTH_AT, longer.limit() - LENGTH_PREFIX_BYTES);
+        longer.putInt(BATCH_LENGTH_POSITION, longer.limit() - LENGTH_PREFIX_BYTES);
         fixCrc(longer);
         assertThat(check(longer)).isInstanceOf(Malformed.class);
         assertThat(KafkaOracle.accepts(longer)).isFalse();
-        assertThat(readerRefuses(longer)).isTrue();
+        assertThat(readerRejects(longer)).isTrue();
     }
 
     @Test
-    void aCountThatDisagreesWithTheRecordsIsRefusedByBoth() {
+    void bothRejectWrongRecordCount() {
         for (int count : List.of(Integer.MIN_VALUE, -1, 0, 1, 11, 13, 1_000, Integer.MAX_VALUE)) {
             var changed =
                     copy(batch)
-                            .putInt(RECORD_COUNT_AT, count)
-                            .putInt(LAST_OFFSET_DELTA_AT, count - 1);
+                            .putInt(RECORD_COUNT_POSITION, count)
+                            .putInt(LAST_OFFSET_DELTA_POSITION, count - 1);
             fixCrc(changed);
             assertThat(check(changed)).as("count %d", count).isInstanceOf(Malformed.class);
             assertThat(KafkaOracle.accepts(changed)).as("count %d", count).isFalse();
-            assertThat(readerRefuses(changed)).as("count %d", count).isTrue();
+            assertThat(readerRejects(changed)).as("count %d", count).isTrue();
         }
     }
 
     @Test
-    void whatKafkaRefusesWeRefuseAndWhatWeRefuseBesidesIsListed() {
-        int refusedByBoth = 0;
-        int refusedByUsOnly = 0;
+    void rejectsAllThatKafkaRejectsPlusListedStricterRules() {
+        int rejectedByBoth = 0;
+        int rejectedOnlyByWeir = 0;
         int accepted = 0;
         for (int seed = 0; seed < 30_000; seed++) {
             var random = new Random(seed);
@@ -121,17 +121,17 @@ class MalformedBatchTest {
             }
             fixCrc(changed);
             var check = check(changed);
-            String kafkaRefusal = KafkaOracle.refusal(changed);
+            String kafkaRejection = KafkaOracle.rejectionReason(changed);
             switch (check) {
-                case Valid _, BatchCheck.WrongMaxTimestamp _ -> {
+                case Valid _, BatchValidationResult.WrongMaxTimestamp _ -> {
                     accepted++;
-                    assertThat(kafkaRefusal).as("seed %d: Kafka", seed).isNull();
+                    assertThat(kafkaRejection).as("seed %d: Kafka", seed).isNull();
                     assertThat(TestRecord.readAll(RecordBatch.at(changed, 0)))
                             .as("seed %d", seed)
                             .isEqualTo(KafkaOracle.read(changed));
                 }
-                case Malformed malformed when kafkaRefusal == null -> {
-                    refusedByUsOnly++;
+                case Malformed malformed when kafkaRejection == null -> {
+                    rejectedOnlyByWeir++;
                     assertThat(STRICTER)
                             .as("seed %d: %s", seed, malformed)
                             .anyMatch(
@@ -139,18 +139,18 @@ class MalformedBatchTest {
                                             malformed.reason().contains(rule)
                                                     || malformed.field().equals(rule));
                 }
-                case Malformed _ -> refusedByBoth++;
-                case BatchCheck _ -> throw new AssertionError("seed " + seed);
+                case Malformed _ -> rejectedByBoth++;
+                case BatchValidationResult _ -> throw new AssertionError("seed " + seed);
             }
         }
-        assertThat(List.of(refusedByBoth, refusedByUsOnly, accepted)).allMatch(n -> n > 500);
+        assertThat(List.of(rejectedByBoth, rejectedOnlyByWeir, accepted)).allMatch(n -> n > 500);
     }
 
     @ParameterizedTest
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void damagedCompressedRecordsNeverEscapeTheTypedException(Compression codec) {
+    void corruptCompressedRecordsThrowOnlyRecordFormatException(Compression codec) {
         for (int seed = 0; seed < 1_000; seed++) {
             var random = new Random(seed);
             var changed =
@@ -165,33 +165,34 @@ class MalformedBatchTest {
                     random.nextInt(4) == 0
                             ? HEADER_BYTES + random.nextInt(changed.remaining() - HEADER_BYTES)
                             : changed.remaining();
-            var cut =
-                    changed.slice(0, length).putInt(BATCH_LENGTH_AT, length - LENGTH_PREFIX_BYTES);
+            var truncated =
+                    changed.slice(0, length)
+                            .putInt(BATCH_LENGTH_POSITION, length - LENGTH_PREFIX_BYTES);
 
-            fixCrc(cut);
-            var check = check(cut);
+            fixCrc(truncated);
+            var check = check(truncated);
             List<TestRecord> ours;
             try {
-                ours = TestRecord.readAll(RecordBatch.at(cut, 0));
+                ours = TestRecord.readAll(RecordBatch.at(truncated, 0));
             } catch (RecordFormatException _) {
                 assertThat(check).as("seed %d", seed).isNotInstanceOf(Valid.class);
                 continue;
             } catch (RuntimeException e) {
                 throw new AssertionError("seed " + seed, e);
             }
-            if (KafkaOracle.accepts(cut)) {
-                assertThat(ours).as("seed %d", seed).isEqualTo(KafkaOracle.read(cut));
+            if (KafkaOracle.accepts(truncated)) {
+                assertThat(ours).as("seed %d", seed).isEqualTo(KafkaOracle.read(truncated));
             }
         }
     }
 
     private static void change(ByteBuffer bytes, Random random) {
         switch (random.nextInt(6)) {
-            case 0 -> bytes.put(ATTRIBUTES_AT + 1, (byte) random.nextInt());
-            case 1 -> bytes.putLong(MAX_TIMESTAMP_MS_AT, random.nextLong());
+            case 0 -> bytes.put(ATTRIBUTES_POSITION + 1, (byte) random.nextInt());
+            case 1 -> bytes.putLong(MAX_TIMESTAMP_POSITION, random.nextLong());
             case 2 ->
-                    bytes.putLong(PRODUCER_ID_AT, random.nextInt(5) - 3)
-                            .putInt(BASE_SEQUENCE_AT, random.nextInt(5) - 2);
+                    bytes.putLong(PRODUCER_ID_POSITION, random.nextInt(5) - 3)
+                            .putInt(BASE_SEQUENCE_POSITION, random.nextInt(5) - 2);
             default -> {
                 int at = HEADER_BYTES + random.nextInt(bytes.remaining() - HEADER_BYTES);
                 bytes.put(at, (byte) (random.nextBoolean() ? random.nextInt() : bytes.get(at) + 1));
@@ -199,11 +200,11 @@ class MalformedBatchTest {
         }
     }
 
-    private static BatchCheck check(ByteBuffer bytes) {
+    private static BatchValidationResult check(ByteBuffer bytes) {
         return BatchValidator.checkForAppend(bytes, 0, bytes.remaining(), LIMIT_BYTES);
     }
 
-    private static boolean readerRefuses(ByteBuffer bytes) {
+    private static boolean readerRejects(ByteBuffer bytes) {
         try {
             TestRecord.readAll(RecordBatch.at(bytes, 0));
             return false;
@@ -219,7 +220,7 @@ class MalformedBatchTest {
 
     private static void fixCrc(ByteBuffer bytes) {
         var crc = new java.util.zip.CRC32C();
-        crc.update(bytes.slice(CRC_COVERS_FROM, bytes.limit() - CRC_COVERS_FROM));
-        bytes.putInt(CRC_AT, (int) crc.getValue());
+        crc.update(bytes.slice(CRC_RANGE_START, bytes.limit() - CRC_RANGE_START));
+        bytes.putInt(CRC_POSITION, (int) crc.getValue());
     }
 }

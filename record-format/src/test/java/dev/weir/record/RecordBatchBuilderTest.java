@@ -13,7 +13,7 @@ import java.util.Random;
 class RecordBatchBuilderTest {
 
     @Test
-    void theRunningSizeIsExactAndTheLimitIsReachedToTheByte() {
+    void tracksExactSizeAndFillsToLimit() {
         for (int seed = 0; seed < 200; seed++) {
             var random = new Random(seed);
             int limitBytes = 100 + random.nextInt(3_000);
@@ -32,8 +32,8 @@ class RecordBatchBuilderTest {
                                 record.valueBytes(),
                                 record.recordHeaders());
                 if (!isFull) {
-                    boolean hasRoom = unlimited.sizeBytes() <= limitBytes;
-                    assertThat(taken).as("seed %d", seed).isEqualTo(hasRoom);
+                    boolean fits = unlimited.sizeBytes() <= limitBytes;
+                    assertThat(taken).as("seed %d", seed).isEqualTo(fits);
                 }
                 isFull |= !taken;
                 assertThat(builder.sizeBytes())
@@ -47,9 +47,9 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void aLimitOfOneRecordTakesExactlyThatRecord() {
+    void singleRecordBatchBytesIsExactLimit() {
         var value = new byte[1_000];
-        int size = (int) RecordBatchBuilder.sizeBytesOfOne(new byte[3], value, List.of());
+        int size = (int) RecordBatchBuilder.singleRecordBatchBytes(new byte[3], value, List.of());
 
         assertThat(
                         new RecordBatchBuilder(Compression.NONE, size)
@@ -88,7 +88,7 @@ class RecordBatchBuilderTest {
         var check = BatchValidator.checkForAppend(bytes, 0, bytes.remaining(), 1 << 20);
         assertThat(check)
                 .isInstanceOfSatisfying(
-                        BatchCheck.Valid.class,
+                        BatchValidationResult.Valid.class,
                         valid -> {
                             assertThat(valid.batch().producerId()).isEqualTo(8);
                             assertThat(valid.batch().producerEpoch()).isZero();
@@ -102,8 +102,8 @@ class RecordBatchBuilderTest {
         var records = TestRecord.random(new Random(4), 40, 60);
         var memory = new byte[500];
         var moving = new RecordBatchBuilder(Compression.NONE, memory.length, memory);
-        var still = new RecordBatchBuilder(Compression.NONE, 1 << 20);
-        TestRecord.appendAll(still, records);
+        var reference = new RecordBatchBuilder(Compression.NONE, 1 << 20);
+        TestRecord.appendAll(reference, records);
         for (var record : records) {
             while (!moving.tryAppend(
                     record.timestampMs(),
@@ -116,11 +116,11 @@ class RecordBatchBuilderTest {
             }
         }
 
-        assertThat(moving.build()).isEqualTo(still.build());
+        assertThat(moving.build()).isEqualTo(reference.build());
     }
 
     @Test
-    void isSpentAfterBuilding() {
+    void cannotBeReusedAfterBuild() {
         var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
         assertThatThrownBy(builder::build).isInstanceOf(IllegalStateException.class);
         builder.tryAppend(0, new byte[1], new byte[1], List.of());
@@ -132,7 +132,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void sequencesBeginAgainAtZeroAfterTheLargest() {
+    void sequencesWrapToZero() {
         var builder =
                 new RecordBatchBuilder(Compression.NONE, 1 << 20)
                         .producer(7, (short) 1, Integer.MAX_VALUE - 1);

@@ -24,10 +24,10 @@ class RecordLimitsTest {
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void whateverMayBeAppendedIsReadHoweverWellItCompresses(Compression codec) {
+    void readsHighlyCompressedBatchWithinLimits(Compression codec) {
         var batch = batchOfZeros(codec, 15, 4 * MIB - 65 * 1024);
 
-        assertThat(check(batch)).isInstanceOf(BatchCheck.Valid.class);
+        assertThat(check(batch)).isInstanceOf(BatchValidationResult.Valid.class);
         int read = 0;
         for (var reader = RecordReader.open(batch); reader.hasNext(); read++) {
             assertThat(reader.next().value().remaining()).isEqualTo(4 * MIB - 65 * 1024);
@@ -39,53 +39,53 @@ class RecordLimitsTest {
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void aBatchThatBecomesTooLargeIsRefusedBeforeItIsStored(Compression codec) {
+    void rejectsBatchThatDecompressesAboveLimit(Compression codec) {
         var batch = batchOfZeros(codec, 17, 4 * MIB - 65 * 1024);
 
         assertThat(check(batch))
                 .isInstanceOfSatisfying(
-                        BatchCheck.UnfoldsTooFar.class,
-                        refusal -> assertThat(refusal.limitBytes()).isEqualTo(64 * MIB));
+                        BatchValidationResult.DecompressedTooLarge.class,
+                        rejection -> assertThat(rejection.limitBytes()).isEqualTo(64 * MIB));
     }
 
     @ParameterizedTest
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void aRecordThatFitsIntoNoMessageIsRefusedBeforeItIsStored(Compression codec) {
+    void rejectsRecordAboveMessageLimit(Compression codec) {
         assertThat(check(batchOfZeros(codec, 2, 4 * MIB)))
                 .isEqualTo(
-                        new BatchCheck.RecordTooLarge(
-                                0, 4 * MIB + 13, RecordLimits.RECORD_BYTES_MAX));
+                        new BatchValidationResult.RecordTooLarge(
+                                0, 4 * MIB + 13, RecordLimits.MAX_RECORD_BYTES));
     }
 
     @Test
-    void whereLargerBatchesAreTakenSoAreLargerRecords() {
+    void largerBatchLimitRaisesRecordLimit() {
         var batch = batchOfZeros(Compression.ZSTD, 1, 7 * MIB);
 
         assertThat(BatchValidator.checkForAppend(batch.buffer(), 0, batch.sizeBytes(), 8 * MIB))
-                .isInstanceOf(BatchCheck.Valid.class);
-        assertThat(check(batch)).isInstanceOf(BatchCheck.RecordTooLarge.class);
+                .isInstanceOf(BatchValidationResult.Valid.class);
+        assertThat(check(batch)).isInstanceOf(BatchValidationResult.RecordTooLarge.class);
     }
 
     @Test
-    void headersCountAsWhatTheyTakeInAMessage() {
+    void headersCountTowardsMessageSize() {
         var headers = Collections.nCopies(600_000, new RecordHeader("", null));
         var builder = new RecordBatchBuilder(Compression.ZSTD, Integer.MAX_VALUE);
         builder.tryAppend(0, (byte[]) null, null, headers);
 
         assertThat(check(RecordBatch.at(builder.build(), 0)))
-                .isInstanceOf(BatchCheck.RecordTooLarge.class);
+                .isInstanceOf(BatchValidationResult.RecordTooLarge.class);
     }
 
     @ParameterizedTest
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void aLimitOfExactlyTheSizeIsEnough(Compression codec) {
+    void decompressedSizeLimitIsInclusive(Compression codec) {
         var batch = batchOfZeros(codec, 1, 500_000);
         int exactly =
-                (int) RecordBatchBuilder.sizeBytesOfOne(null, new byte[500_000], List.of())
+                (int) RecordBatchBuilder.singleRecordBatchBytes(null, new byte[500_000], List.of())
                         - HEADER_BYTES;
 
         assertThat(RecordReader.open(batch, exactly).next().valueBytes()).hasSize(500_000);
@@ -97,7 +97,7 @@ class RecordLimitsTest {
     @EnumSource(
             value = Compression.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void whoLetsGoOfRecordsNeedsLittleMemoryHoweverLargeTheBatchBecomes(Compression codec) {
+    void streamingReadAllocatesLittleMemory(Compression codec) {
         var batch = batchOfZeros(codec, 60_000, 1_000);
         var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
         var kept = new ArrayList<Record>();
@@ -116,7 +116,7 @@ class RecordLimitsTest {
     }
 
     @Test
-    void aSnappyBlockThatClaimsTwoGigabytesIsRefusedBeforeItIsAllocated() {
+    void rejectsOversizedSnappyLengthBeforeAllocating() {
         var claim = new byte[] {(byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff, 0x07, 0};
         var framed =
                 ByteBuffer.allocate(16 + 4 + claim.length)
@@ -134,7 +134,7 @@ class RecordLimitsTest {
     }
 
     @Test
-    void aBareSnappyBlockIsReadAsSomeClientsSendIt() throws Exception {
+    void readsUnframedSnappyBlock() throws Exception {
         var plain =
                 "a record block, a record block, a record block"
                         .getBytes(java.nio.charset.StandardCharsets.UTF_8);
@@ -148,7 +148,7 @@ class RecordLimitsTest {
     }
 
     @Test
-    void recordsThatDoNotShrinkStayUncompressedSoThatTheLimitHolds() {
+    void incompressibleRecordsStayUncompressed() {
         var noise = new byte[10_000];
         new java.util.Random(1).nextBytes(noise);
         for (var codec : Compression.values()) {
@@ -163,9 +163,9 @@ class RecordLimitsTest {
     }
 
     /// Where batches are taken that are no larger than the largest record anywhere.
-    private static BatchCheck check(RecordBatch batch) {
+    private static BatchValidationResult check(RecordBatch batch) {
         return BatchValidator.checkForAppend(
-                batch.buffer(), 0, batch.sizeBytes(), RecordLimits.RECORD_BYTES_MAX);
+                batch.buffer(), 0, batch.sizeBytes(), RecordLimits.MAX_RECORD_BYTES);
     }
 
     private static RecordBatch batchOfZeros(Compression codec, int count, int valueBytes) {

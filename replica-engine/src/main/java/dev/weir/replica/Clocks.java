@@ -21,8 +21,8 @@ public record Clocks(LongSupplier monotonicNs, LongSupplier wallMs, BooleanSuppl
     }
 
     /// The same clocks, watched.
-    public Clocks watchedBy(BooleanSupplier watch) {
-        return new Clocks(monotonicNs, wallMs, watch);
+    public Clocks withExpiryGuard(BooleanSupplier guard) {
+        return new Clocks(monotonicNs, wallMs, guard);
     }
 
     /// Monotonic time in milliseconds: what deadlines are given in.

@@ -2,7 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.log.LogSlice;
-import dev.weir.replica.core.NotLeader;
+import dev.weir.replica.core.NotLeaderHint;
 
 import java.util.OptionalLong;
 
@@ -23,10 +23,10 @@ public sealed interface FetchOutcome {
             implements FetchOutcome {}
 
     /// NOT_LEADER: this replica does not lead, or the reader knows a newer epoch than its own.
-    record Refused(NotLeader hint) implements FetchOutcome {}
+    record Rejected(NotLeaderHint hint) implements FetchOutcome {}
 
     /// Pressure: too many fetches are parked or being read. Retry later.
-    record Overloaded(String what) implements FetchOutcome {}
+    record Overloaded(String resource) implements FetchOutcome {}
 
     /// STORED_BATCH_CORRUPT: what is stored is not what was written.
     ///

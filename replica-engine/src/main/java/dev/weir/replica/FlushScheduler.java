@@ -27,49 +27,49 @@ public final class FlushScheduler {
     }
 
     /// So many waiting logs make it worth while to flush new ones together.
-    static final int CROWD = 16;
+    static final int GROUP_FLUSH_THRESHOLD = 16;
 
     /// Most that are flushed together: their acknowledgements wait for each other.
-    private static final int TOGETHER_MAX = 1_000;
+    private static final int MAX_GROUP_SIZE = 1_000;
 
-    private final Executor threads;
+    private final Executor executor;
     private final Consumer<Runnable> timer;
-    private final Consumer<List<FlushTicket>> together;
-    private final int slotsMax;
+    private final Consumer<List<FlushTicket>> groupFlusher;
+    private final int maxSlots;
     private final Object lock = new Object();
-    private final ArrayDeque<Client> line = new ArrayDeque<>();
-    private int slotsTaken;
+    private final ArrayDeque<Client> waiting = new ArrayDeque<>();
+    private int usedSlots;
 
     /// Begun, and to be run by the next flush of many, which needs no slot: there is one at a time.
-    private final ArrayDeque<Joined> joined = new ArrayDeque<>(); // guarded by lock
+    private final ArrayDeque<GroupedFlush> groupQueue = new ArrayDeque<>(); // guarded by lock
 
-    private boolean runsJoined; // guarded by lock
+    private boolean isGroupFlushRunning; // guarded by lock
 
-    private record Joined(FlushTicket flush, Runnable afterwards) {}
+    private record GroupedFlush(FlushTicket flush, Runnable onComplete) {}
 
-    /// @param threads run flushes, and the turns that follow them; never interrupted
-    /// @param slotsMax flushes at a time
-    public FlushScheduler(Executor threads, int slotsMax) {
-        this(threads, slotsMax, Runnable::run, flushes -> flushes.forEach(Runnable::run));
+    /// @param executor run flushes, and the turns that follow them; never interrupted
+    /// @param maxSlots flushes at a time
+    public FlushScheduler(Executor executor, int maxSlots) {
+        this(executor, maxSlots, Runnable::run, flushes -> flushes.forEach(Runnable::run));
     }
 
-    /// @param threads run flushes, and the turns that follow them; more than `slotsMax`, so that no
-    ///   flush waits for a turn; never interrupted
-    /// @param slotsMax flushes at a time
+    /// @param executor run flushes, and the turns that follow them; more than `slotsMax`, so that
+    ///   no flush waits for a turn; never interrupted
+    /// @param maxSlots flushes at a time
     /// @param timer runs each flush, and sees how long it takes
-    /// @param together flushes many logs that gain by it at once
+    /// @param groupFlusher flushes many logs that gain by it at once
     public FlushScheduler(
-            Executor threads,
-            int slotsMax,
+            Executor executor,
+            int maxSlots,
             Consumer<Runnable> timer,
-            Consumer<List<FlushTicket>> together) {
-        if (slotsMax < 1) {
-            throw new IllegalArgumentException("slotsMax " + slotsMax + " < 1");
+            Consumer<List<FlushTicket>> groupFlusher) {
+        if (maxSlots < 1) {
+            throw new IllegalArgumentException("slotsMax " + maxSlots + " < 1");
         }
-        this.threads = threads;
+        this.executor = executor;
         this.timer = timer;
-        this.together = together;
-        this.slotsMax = slotsMax;
+        this.groupFlusher = groupFlusher;
+        this.maxSlots = maxSlots;
     }
 
     /// Asks for a slot.
@@ -77,79 +77,80 @@ public final class FlushScheduler {
     /// @return `true` if the client has one now; `false` if it stands in line
     public boolean request(Client client) {
         synchronized (lock) {
-            if (slotsTaken < slotsMax) {
-                slotsTaken++;
+            if (usedSlots < maxSlots) {
+                usedSlots++;
                 return true;
             }
-            line.add(client);
+            waiting.add(client);
             return false;
         }
     }
 
     /// Runs the flush for which the caller has a slot.
     ///
-    /// @param afterwards runs on the same thread, however the flush ended, with the slot free again
-    public void run(Runnable flush, Runnable afterwards) {
-        threads.execute(
+    /// @param onComplete runs on the same thread, however the flush ended, with the slot free again
+    public void run(Runnable flush, Runnable onComplete) {
+        executor.execute(
                 () -> {
                     try {
                         timer.accept(flush);
                     } finally {
                         release();
-                        afterwards.run();
+                        onComplete.run();
                     }
                 });
     }
 
     /// The same for a flush that gains by others. Where many logs wait, theirs are gathered: each
     /// gives its slot to the next in line at once, and one flush makes all of them durable.
-    public void runWithOthers(FlushTicket flush, Runnable afterwards) {
-        var joins = false;
-        var runs = false;
+    public void runInGroup(FlushTicket flush, Runnable onComplete) {
+        var joinsGroup = false;
+        var startsGroup = false;
         synchronized (lock) {
-            if (runsJoined || line.size() >= CROWD) {
-                joins = true;
-                runs = !runsJoined;
-                runsJoined = true;
-                joined.add(new Joined(flush, afterwards));
+            if (isGroupFlushRunning || waiting.size() >= GROUP_FLUSH_THRESHOLD) {
+                joinsGroup = true;
+                startsGroup = !isGroupFlushRunning;
+                isGroupFlushRunning = true;
+                groupQueue.add(new GroupedFlush(flush, onComplete));
             }
         }
-        if (runs) {
-            threads.execute(this::runJoined);
+        if (startsGroup) {
+            executor.execute(this::runGroupFlush);
         }
-        if (joins) {
+        if (joinsGroup) {
             release();
         } else {
-            run(flush, afterwards);
+            run(flush, onComplete);
         }
     }
 
-    private void runJoined() {
-        var next = takeJoined();
+    private void runGroupFlush() {
+        var next = takeGroup();
         try {
-            timer.accept(() -> together.accept(next.stream().map(Joined::flush).toList()));
+            timer.accept(
+                    () -> groupFlusher.accept(next.stream().map(GroupedFlush::flush).toList()));
         } finally {
-            if (isMoreJoined()) {
-                threads.execute(this::runJoined);
+            if (hasMoreGrouped()) {
+                executor.execute(this::runGroupFlush);
             }
-            next.forEach(one -> one.afterwards().run());
+            next.forEach(one -> one.onComplete().run());
         }
     }
 
-    private List<Joined> takeJoined() {
+    private List<GroupedFlush> takeGroup() {
         synchronized (lock) {
-            var taken = new ArrayList<Joined>();
-            while (taken.size() < TOGETHER_MAX && !joined.isEmpty()) {
-                taken.add(joined.remove());
+            var taken = new ArrayList<GroupedFlush>();
+            while (taken.size() < MAX_GROUP_SIZE && !groupQueue.isEmpty()) {
+                taken.add(groupQueue.remove());
             }
             return taken;
         }
     }
 
-    private boolean isMoreJoined() {
+    private boolean hasMoreGrouped() {
         synchronized (lock) {
-            runsJoined = !joined.isEmpty();
-            return runsJoined;
+            isGroupFlushRunning = !groupQueue.isEmpty();
+            return isGroupFlushRunning;
         }
     }
 
@@ -157,9 +158,9 @@ public final class FlushScheduler {
     public void release() {
         Client next;
         synchronized (lock) {
-            next = line.poll();
+            next = waiting.poll();
             if (next == null) {
-                slotsTaken--;
+                usedSlots--;
             }
         }
         if (next != null) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.replica.core.NotLeader;
+import dev.weir.replica.core.NotLeaderHint;
 
 import java.util.OptionalLong;
 
@@ -24,14 +24,14 @@ public sealed interface ListOffsetsOutcome {
     record Unknown() implements ListOffsetsOutcome {}
 
     /// NOT_LEADER.
-    record Refused(NotLeader hint) implements ListOffsetsOutcome {}
+    record Rejected(NotLeaderHint hint) implements ListOffsetsOutcome {}
 
     /// HIGH_WATERMARK_NOT_READY: the leader is so new that its high watermark may still lie below
     /// offsets that readers have seen. Retry soon.
     record HighWatermarkNotReady() implements ListOffsetsOutcome {}
 
     /// Pressure: too many reads. Retry later.
-    record Overloaded(String what) implements ListOffsetsOutcome {}
+    record Overloaded(String resource) implements ListOffsetsOutcome {}
 
     /// STORED_BATCH_CORRUPT: the search met bytes that are not what was written.
     ///

@@ -4,8 +4,8 @@ package dev.weir.replica;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
-import dev.weir.replica.core.OffsetContent;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaReport;
 
 import java.util.List;
@@ -25,18 +25,17 @@ public interface Partition {
 
     /// Appends a batch and answers under its acks rule. The batch is checked, CRC included, on the
     /// calling thread before anything is queued; a full queue answers `Overloaded`.
-    void produce(ProduceCommand command, ProduceListener listener);
+    void produce(ProduceParams command, ProduceListener listener);
 
     /// Reads committed records. Data in memory is answered before this returns, on the calling
     /// thread; cold data by a reader thread; what waits, when something is committed.
-    PendingFetch fetch(FetchCommand command, FetchListener listener);
+    PendingFetch fetch(FetchParams command, FetchListener listener);
 
     /// Answers where a position is. A leader that is the only in-sync replica first waits up to one
     /// second for a pending flush, unless the answer does not depend on the high watermark.
     ///
     /// @param leaderEpoch highest leader epoch the asker has seen; a lower leader refuses
-    void listOffsets(
-            OffsetQuestion question, OptionalInt leaderEpoch, ListOffsetsListener listener);
+    void listOffsets(OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener);
 
     /// What the replica knows of its partition, for whoever asks why it is as it is. Costs the
     /// partition nothing while nobody asks.
@@ -49,7 +48,7 @@ public interface Partition {
     ///
     /// @return completed by a reader thread; with a `RejectedExecutionException` if there are too
     ///   many reads
-    CompletableFuture<OffsetContent> contentAt(long offset);
+    CompletableFuture<OffsetInspection> contentAt(long offset);
 
     /// The producers that it remembers, the longest idle first: empty if the log cannot be opened.
     ///
@@ -78,19 +77,19 @@ public interface Partition {
 
     /// Whether it holds records that nobody has looked at yet: then [#status] does not know where
     /// they begin and end.
-    default boolean isResting() {
+    default boolean isUnopened() {
         return false;
     }
 
     /// Whether this node leads it and takes produces. Asked for each batch, so it costs less than
     /// [#status].
-    default boolean leads() {
+    default boolean isLeader() {
         return status().leading();
     }
 
     /// Whether the replica here has heard that it leads in this epoch, so that it takes produces
     /// that name it: it was elected a moment earlier. Once it no longer does, it never will again.
-    default boolean leadsIn(int leaderEpoch) {
+    default boolean isLeaderInEpoch(int leaderEpoch) {
         var status = status();
         return status.leading() && status.leaderEpoch() == leaderEpoch;
     }

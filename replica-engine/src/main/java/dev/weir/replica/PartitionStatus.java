@@ -8,16 +8,17 @@ import java.util.Optional;
 
 /// A partition as its owner last published it. Immutable.
 ///
-/// @param leaderId node that leads, or [dev.weir.replica.core.Assignment#NO_LEADER]
+/// @param leaderId node that leads, or [dev.weir.replica.core.PartitionAssignment#NO_LEADER]
 /// @param leading this node leads and takes produces
 /// @param logStartOffset inclusive
 /// @param highWatermark exclusive end of what may be read
 /// @param durableEndOffset exclusive end of what is on this node's stable storage
 /// @param logEndOffset exclusive end of the local log
 /// @param offlineReason why the partition takes no calls, when it does not
-/// @param isAhead it has committed records that its leader lacks, keeps them and does not follow
-/// @param isFull whether records were refused just now for want of room
-/// @param isDamaged whether some of what it stored is known not to be what was written
+/// @param isAheadOfLeader it has committed records that its leader lacks, keeps them and does not
+///   follow
+/// @param isDiskFull whether records were refused just now for want of room
+/// @param isCorrupt whether some of what it stored is known not to be what was written
 public record PartitionStatus(
         TopicIdPartition id,
         int leaderId,
@@ -31,9 +32,9 @@ public record PartitionStatus(
         long durableEndOffset,
         long logEndOffset,
         Optional<String> offlineReason,
-        boolean isAhead,
-        boolean isFull,
-        boolean isDamaged) {
+        boolean isAheadOfLeader,
+        boolean isDiskFull,
+        boolean isCorrupt) {
 
     /// What can be wrong with a replica, the worst first.
     public enum Fault {
@@ -54,9 +55,9 @@ public record PartitionStatus(
         if (offlineReason.isPresent()) {
             return Optional.of(Fault.OFFLINE);
         }
-        if (isFull) {
+        if (isDiskFull) {
             return Optional.of(Fault.FULL);
         }
-        return isDamaged ? Optional.of(Fault.DAMAGED) : Optional.empty();
+        return isCorrupt ? Optional.of(Fault.DAMAGED) : Optional.empty();
     }
 }

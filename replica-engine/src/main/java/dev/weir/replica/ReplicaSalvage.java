@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.log.salvage.LogSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.log.salvage.SalvageSummary;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -20,7 +20,7 @@ public interface ReplicaSalvage {
     ///
     /// @param hasLostData whether its log is refused, or was quarantined and is not refilled yet
     /// @param logs its log and its pending quarantined logs
-    record Scan(boolean hasLostData, List<LogSummary> logs) {}
+    record Scan(boolean hasLostData, List<SalvageSummary> logs) {}
 
     /// Reads all files of the replica and changes nothing.
     CompletableFuture<Scan> scan();

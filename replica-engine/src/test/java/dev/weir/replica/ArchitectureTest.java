@@ -16,16 +16,16 @@ class ArchitectureTest {
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
-                    .importPackages("dev.weir.replica", "dev.weir.turns");
+                    .importPackages("dev.weir.replica", "dev.weir.mailbox");
 
     @Test
-    void knowsOnlyTheJdkTheLogAndItself() {
+    void dependsOnlyOnJdkLogAndRecordFormat() {
         classes()
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.weir.replica..",
-                        "dev.weir.turns",
+                        "dev.weir.mailbox",
                         "dev.weir.common",
                         "dev.weir.log..",
                         "dev.weir.record..",
@@ -37,20 +37,20 @@ class ArchitectureTest {
     }
 
     @Test
-    void turnsKnowNothingOfWhatTheyCarry() {
+    void mailboxPackageIsSelfContained() {
         classes()
                 .that()
-                .resideInAPackage("dev.weir.turns")
+                .resideInAPackage("dev.weir.mailbox")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.weir.turns", "java..", "org.jspecify.annotations", "org.slf4j..")
+                        "dev.weir.mailbox", "java..", "org.jspecify.annotations", "org.slf4j..")
                 .because("it is the one place where ownership of a partition is decided")
                 .check(CLASSES);
     }
 
     @Test
-    void coresArePure() {
+    void corePackagesUseNoIoOrThreads() {
         classes()
                 .that()
                 .resideInAPackage("dev.weir.replica..core")
@@ -72,7 +72,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void coresReadNoClockAndDrawNoRandomNumbers() {
+    void corePackagesUseNoClockOrRandomness() {
         noClasses()
                 .that()
                 .resideInAPackage("dev.weir.replica..core")

@@ -22,7 +22,7 @@ class FlushSchedulerTest {
     }
 
     @Test
-    void runsNoMoreFlushesAtATimeThanItHasSlots() {
+    void limitsConcurrentFlushesToSlotCount() {
         var scheduler = new FlushScheduler(threads::add, 2);
 
         assertThat(scheduler.request(client("a"))).isTrue();
@@ -32,7 +32,7 @@ class FlushSchedulerTest {
     }
 
     @Test
-    void aSlotGoesToTheOneThatWaitsLongest() {
+    void grantsSlotsInFifoOrder() {
         var scheduler = new FlushScheduler(threads::add, 1);
         scheduler.request(client("a"));
         scheduler.request(client("b"));
@@ -46,7 +46,7 @@ class FlushSchedulerTest {
     }
 
     @Test
-    void aFlushThatThrowsGivesItsSlotBackAndIsTold() {
+    void failedFlushReleasesSlotAndRunsCallback() {
         var scheduler = new FlushScheduler(threads::add, 1);
         scheduler.request(client("a"));
         scheduler.request(client("b"));
@@ -62,23 +62,23 @@ class FlushSchedulerTest {
     }
 
     @Test
-    void whereManyWaitNewLogsAreFlushedTogether() {
+    void groupsFirstFlushesWhenManyAreWaiting() {
         var sizes = new ArrayList<Integer>();
         var scheduler =
                 new FlushScheduler(
                         threads::add, 1, Runnable::run, flushes -> sizes.add(flushes.size()));
         scheduler.request(client("first"));
-        for (var i = 0; i < FlushScheduler.CROWD + 2; i++) {
+        for (var i = 0; i < FlushScheduler.GROUP_FLUSH_THRESHOLD + 2; i++) {
             scheduler.request(
-                    () -> scheduler.runWithOthers(new FirstFlush(), () -> granted.add("told")));
+                    () -> scheduler.runInGroup(new FirstFlush(), () -> granted.add("told")));
         }
         scheduler.release();
         while (!threads.isEmpty()) {
             threads.remove().run();
         }
 
-        assertThat(sizes).containsExactly(FlushScheduler.CROWD + 2);
-        assertThat(granted).hasSize(FlushScheduler.CROWD + 2).containsOnly("told");
+        assertThat(sizes).containsExactly(FlushScheduler.GROUP_FLUSH_THRESHOLD + 2);
+        assertThat(granted).hasSize(FlushScheduler.GROUP_FLUSH_THRESHOLD + 2).containsOnly("told");
         assertThat(scheduler.request(client("next"))).as("a free slot").isTrue();
     }
 
@@ -100,13 +100,13 @@ class FlushSchedulerTest {
         }
 
         @Override
-        public boolean gainsByOthers() {
+        public boolean canGroupFlush() {
             return true;
         }
     }
 
     @Test
-    void anIdleSchedulerGrantsAtOnceAgain() {
+    void grantsReleasedSlotImmediately() {
         var scheduler = new FlushScheduler(threads::add, 1);
         scheduler.request(client("a"));
         scheduler.release();

@@ -8,8 +8,8 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.shell.Batches;
 import dev.weir.replica.shell.PartitionFixture;
+import dev.weir.replica.shell.TestBatches;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,7 +32,7 @@ class PartitionPowerLossTest {
     /// What is promised, over all lives of the partition.
     private final TreeMap<Long, String> acknowledged = new TreeMap<>();
 
-    private final TreeMap<Long, String> shown = new TreeMap<>();
+    private final TreeMap<Long, String> consumed = new TreeMap<>();
 
     /// Sequence → value and, once acknowledged, offset.
     private final Map<Integer, String> sent = new HashMap<>();
@@ -49,7 +49,7 @@ class PartitionPowerLossTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    void whatWasAcknowledgedIsThereAfterEveryPowerLoss(long seed) {
+    void acknowledgedRecordsSurviveEveryPowerLoss(long seed) {
         random = new SplittableRandom(seed);
         for (var step = 0; step < STEPS; step++) {
             try {
@@ -95,7 +95,7 @@ class PartitionPowerLossTest {
 
     /// The producer's next batch; five at most are unanswered.
     private void produceNext() {
-        if (nextSequence - answeredTo() >= 5) {
+        if (nextSequence - firstUnacknowledged() >= 5) {
             return;
         }
         var sequence = nextSequence++;
@@ -110,7 +110,7 @@ class PartitionPowerLossTest {
         }
     }
 
-    private int answeredTo() {
+    private int firstUnacknowledged() {
         var sequence = 0;
         while (offsets.containsKey(sequence)) {
             sequence++;
@@ -122,7 +122,8 @@ class PartitionPowerLossTest {
         var value = sent.get(sequence);
         var current = fixture;
         fixture.partition.produce(
-                Batches.command(Batches.sequenced(PRODUCER_ID, 0, sequence, value), Acks.ALL),
+                TestBatches.command(
+                        TestBatches.sequenced(PRODUCER_ID, 0, sequence, value), Acks.ALL),
                 outcome -> onOutcome(current, sequence, outcome));
     }
 
@@ -140,7 +141,7 @@ class PartitionPowerLossTest {
             }
             // A batch that the log lost before it was acknowledged leaves a gap for those behind.
             case ProduceOutcome.OutOfOrderSequence _, ProduceOutcome.UnknownProducerId _ -> {}
-            case ProduceOutcome refused -> throw new AssertionError("refused: " + refused);
+            case ProduceOutcome rejected -> throw new AssertionError("refused: " + rejected);
         }
     }
 
@@ -148,7 +149,7 @@ class PartitionPowerLossTest {
         long offset = 0;
         for (var value : fixture.read(0)) {
             assertThat(offset).isLessThan(fixture.partition.status().highWatermark());
-            var before = shown.put(offset, value);
+            var before = consumed.put(offset, value);
             if (before != null) {
                 assertThat(value).as("offset %d changed", offset).isEqualTo(before);
             }
@@ -161,7 +162,7 @@ class PartitionPowerLossTest {
         promised.forEach(
                 (offset, value) -> {
                     assertThat(offset).as("acknowledged, not shown").isLessThan(end);
-                    assertThat(shown.get(offset)).as("offset %d", offset).isEqualTo(value);
+                    assertThat(consumed.get(offset)).as("offset %d", offset).isEqualTo(value);
                 });
     }
 
@@ -187,10 +188,10 @@ class PartitionPowerLossTest {
         }
         if (weakened) {
             // What was only replicated may be gone: the one copy lost its power.
-            shown.tailMap(end, true).clear();
+            consumed.tailMap(end, true).clear();
             offsets.values().removeIf(offset -> offset >= end);
-        } else if (!shown.isEmpty()) {
-            assertThat(shown.lastKey()).as("shown, lost").isLessThan(end);
+        } else if (!consumed.isEmpty()) {
+            assertThat(consumed.lastKey()).as("shown, lost").isLessThan(end);
         }
         readAll();
         resend();
@@ -199,16 +200,16 @@ class PartitionPowerLossTest {
 
     /// The producer sends what was not acknowledged again, in order.
     private void resend() {
-        List<Integer> unanswered = new ArrayList<>();
+        List<Integer> unacknowledged = new ArrayList<>();
         for (var sequence = 0; sequence < nextSequence; sequence++) {
             if (!offsets.containsKey(sequence)) {
-                unanswered.add(sequence);
+                unacknowledged.add(sequence);
             }
         }
-        for (var sequence : unanswered) {
+        for (var sequence : unacknowledged) {
             send(sequence);
             fixture.settle();
         }
-        assertThat(offsets.keySet()).as("all resent ones are answered").containsAll(unanswered);
+        assertThat(offsets.keySet()).as("all resent ones are answered").containsAll(unacknowledged);
     }
 }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.shell.Batches;
-import dev.weir.replica.shell.ReplicaCluster;
-import dev.weir.replica.shell.ReplicaNode;
+import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.shell.InMemoryReplicaCluster;
+import dev.weir.replica.shell.InMemoryReplicaNode;
+import dev.weir.replica.shell.TestBatches;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,8 +32,8 @@ class ReplicationChaosTest {
 
     private static int truncations;
 
-    private final ReplicaCluster cluster = new ReplicaCluster(3);
-    private final List<ReplicaNode> everStarted = new ArrayList<>(cluster.nodes.values());
+    private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
+    private final List<InMemoryReplicaNode> everStarted = new ArrayList<>(cluster.nodes.values());
     private SplittableRandom random = new SplittableRandom(0);
     private int produced;
 
@@ -43,7 +43,7 @@ class ReplicationChaosTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void whatWasAcknowledgedIsOnAllReplicasAtTheEnd(long seed) {
+    void acknowledgedRecordsEndUpOnAllReplicas(long seed) {
         random = new SplittableRandom(seed);
         try {
             cluster.elect(1, 1, 2, 3);
@@ -52,7 +52,7 @@ class ReplicationChaosTest {
             }
             cluster.heal();
             cluster.nodes.values().forEach(node -> node.flushesHeld = false);
-            cluster.pass(15_000);
+            cluster.advanceTime(15_000);
             check();
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError("seed " + seed, e);
@@ -60,7 +60,7 @@ class ReplicationChaosTest {
     }
 
     @AfterAll
-    static void somethingHappened() {
+    static void assertEnoughCoverage() {
         assertThat(accepted).isGreaterThan(1_000);
         assertThat(truncations).isGreaterThan(20);
     }
@@ -70,21 +70,21 @@ class ReplicationChaosTest {
         if (draw < 35) {
             var value = "v" + produced++;
             var leader = cluster.leader();
-            leader.produce(value, Batches.of(value, value + "+"), Acks.ALL);
+            leader.produce(value, TestBatches.of(value, value + "+"), Acks.ALL);
         } else if (draw < 60) {
             cluster.runSome(1 + random.nextInt(30));
         } else if (draw < 78) {
             cluster.tick();
         } else if (draw < 84) {
-            var lane = random.nextBoolean() ? Lane.IN_SYNC : Lane.CATCHING_UP;
+            var lane = random.nextBoolean() ? ReplicationLane.IN_SYNC : ReplicationLane.CATCHING_UP;
             cluster.hold(node(), node(), lane, random.nextInt(3) == 0);
         } else if (draw < 88) {
-            var lane = random.nextBoolean() ? Lane.IN_SYNC : Lane.CATCHING_UP;
-            cluster.admit(node(), node(), lane, random.nextBoolean());
+            var lane = random.nextBoolean() ? ReplicationLane.IN_SYNC : ReplicationLane.CATCHING_UP;
+            cluster.setWritable(node(), node(), lane, random.nextBoolean());
         } else if (draw < 91) {
             cluster.node(node()).flushesHeld = random.nextInt(3) == 0;
         } else if (draw < 94) {
-            cut();
+            partitionNetwork();
         } else if (draw < 97) {
             cluster.elect(inSync(), cluster.isr.toArray(Integer[]::new));
         } else {
@@ -100,20 +100,20 @@ class ReplicationChaosTest {
         return cluster.isr.get(random.nextInt(cluster.isr.size()));
     }
 
-    private void cut() {
+    private void partitionNetwork() {
         var one = node();
         var other = node();
         if (one != other) {
-            cluster.cut(one, other, random.nextInt(3) == 0);
+            cluster.partition(one, other, random.nextInt(3) == 0);
         }
     }
 
     private void restart(boolean powerLoss) {
         var id = node();
         var disk = cluster.node(id).disk;
-        var left =
+        var restartedDisk =
                 powerLoss ? disk.crashed(CrashPolicy.random(random.nextLong())) : disk.restarted();
-        everStarted.add(cluster.start(id, left));
+        everStarted.add(cluster.start(id, restartedDisk));
         if (id == cluster.leaderId) {
             cluster.elect(inSync(), cluster.isr.toArray(Integer[]::new));
         } else {
@@ -141,10 +141,10 @@ class ReplicationChaosTest {
         assertThat(records).doesNotHaveDuplicates();
         for (var node : everStarted) {
             assertThat(node.failures).isEmpty();
-            for (var answer : node.answers.entrySet()) {
-                if (answer.getValue() instanceof ProduceOutcome.Accepted(var receipt)) {
+            for (var outcome : node.outcomes.entrySet()) {
+                if (outcome.getValue() instanceof ProduceOutcome.Accepted(var receipt)) {
                     accepted++;
-                    assertThat(records.get((int) receipt.baseOffset())).isEqualTo(answer.getKey());
+                    assertThat(records.get((int) receipt.baseOffset())).isEqualTo(outcome.getKey());
                 }
             }
         }

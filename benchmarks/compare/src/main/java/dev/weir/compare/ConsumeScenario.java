@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
-import dev.weir.compare.Product.Load;
-import dev.weir.compare.figures.Figure;
+import dev.weir.compare.SystemUnderTest.ThroughputWorkload;
+import dev.weir.compare.metrics.BenchmarkMetric;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,9 +24,9 @@ final class ConsumeScenario implements Callable<Integer> {
 
     private static final String TOPIC = "consumed";
 
-    @Mixin private CommonOptions common = new CommonOptions();
-    @Mixin private ClusterOptions cluster = new ClusterOptions();
-    @Mixin private KafkaOptions kafka = new KafkaOptions();
+    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
+    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
+    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--partitions",
@@ -54,50 +54,52 @@ final class ConsumeScenario implements Callable<Integer> {
             names = "--group",
             description =
                     "The consumers are members of a consumer group, and commit by themselves.")
-    private boolean isGroup;
+    private boolean useGroup;
 
     private int reads;
 
     @Override
     public Integer call() {
-        try (var session = new Session(common)) {
-            var duel =
-                    new Duel(
+        try (var session = new BenchmarkSession(common)) {
+            var runner =
+                    new AlternatingRunner(
                             session,
-                            session.startWeir(ClusterOptions.NODES, kafka),
-                            session.startOther(ClusterOptions.NODES, kafka));
-            cluster.warmUp(session, duel);
-            var count = Defaults.records(records, cluster.recordSize);
-            var load = new Load(TOPIC, cluster.recordSize, count);
-            for (var product : duel.products()) {
-                session.progress("producing %d records for %s", count, product.name());
-                cluster.produce(session, product, load, partitions, duel);
+                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
+                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
+            cluster.warmUp(session, runner);
+            var count = OptionDefaults.records(records, cluster.recordSize);
+            var load = new ThroughputWorkload(TOPIC, cluster.recordSize, count);
+            for (var system : runner.systems()) {
+                session.progress("producing %d records for %s", count, system.name());
+                cluster.produce(session, system, load, partitions, runner);
             }
             for (var i = 0; i < warmReads; i++) {
-                for (var product : duel.products()) {
-                    session.progress("uncounted read of %s", product.name());
-                    consume(duel, product, load);
+                for (var system : runner.systems()) {
+                    session.progress("uncounted read of %s", system.name());
+                    consume(runner, system, load);
                 }
             }
             var result =
-                    duel.alternate(
-                            Duel.LOAD_FIGURES, (product, number) -> consume(duel, product, load));
+                    runner.alternate(
+                            AlternatingRunner.THROUGHPUT_METRICS,
+                            (system, number) -> consume(runner, system, load));
             session.print(result.table());
-            session.print(duel.idleLines());
-            session.print(duel.products().stream().map(Product::describe).toList());
-            var asked = cluster.toMap(common);
-            asked.put("partitions", partitions);
-            asked.put("records", count);
-            asked.put("warmReads", warmReads);
-            asked.put("group", isGroup);
-            session.printJson(duel.toMap("consume", asked, result));
+            session.print(runner.idleLines());
+            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
+            var parameters = cluster.toMap(common);
+            parameters.put("partitions", partitions);
+            parameters.put("records", count);
+            parameters.put("warmReads", warmReads);
+            parameters.put("group", useGroup);
+            session.printJson(runner.toMap("consume", parameters, result));
         }
         return 0;
     }
 
     /// A group goes on where it got: each run has its own.
-    private Map<Figure, Double> consume(Duel duel, Product product, Load load) {
-        var read = isGroup ? load.in("run-" + ++reads) : load;
-        return duel.measure(product, read, () -> product.consume(read));
+    private Map<BenchmarkMetric, Double> consume(
+            AlternatingRunner runner, SystemUnderTest system, ThroughputWorkload load) {
+        var groupLoad = useGroup ? load.withGroup("run-" + ++reads) : load;
+        return runner.measure(system, groupLoad, () -> system.consume(groupLoad));
     }
 }

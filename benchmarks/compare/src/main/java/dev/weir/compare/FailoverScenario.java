@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
-import dev.weir.compare.figures.Figure;
-import dev.weir.compare.load.KafkaFailoverLoad;
+import dev.weir.compare.load.KafkaFailoverLoadGenerator;
+import dev.weir.compare.metrics.BenchmarkMetric;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,11 +26,12 @@ import java.util.concurrent.Callable;
         footer = {"", "Example:", "  benchmarks/compare/run failover --runs 10"})
 final class FailoverScenario implements Callable<Integer> {
 
-    private static final Figure BLIND = new Figure("failoverMs", "blind ms", 0);
+    private static final BenchmarkMetric FAILOVER_TIME =
+            new BenchmarkMetric("failoverMs", "blind ms", 0);
 
-    @Mixin private CommonOptions common = new CommonOptions();
-    @Mixin private ClusterOptions cluster = new ClusterOptions();
-    @Mixin private KafkaOptions kafka = new KafkaOptions();
+    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
+    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
+    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--rate",
@@ -41,38 +42,40 @@ final class FailoverScenario implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var session = new Session(common)) {
-            var duel =
-                    new Duel(
+        try (var session = new BenchmarkSession(common)) {
+            var runner =
+                    new AlternatingRunner(
                             session,
-                            session.startWeir(ClusterOptions.NODES, kafka),
-                            session.startOther(ClusterOptions.NODES, kafka));
-            cluster.warmUp(session, duel);
-            var result = duel.alternate(List.of(BLIND), (product, number) -> run(product, number));
+                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
+                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
+            cluster.warmUp(session, runner);
+            var result =
+                    runner.alternate(
+                            List.of(FAILOVER_TIME), (system, runNumber) -> run(system, runNumber));
             session.print(result.table());
-            session.print(duel.products().stream().map(Product::describe).toList());
-            var asked = new LinkedHashMap<>(cluster.toMap(common));
-            asked.put("rate", rate);
-            session.printJson(duel.toMap("failover", asked, result));
+            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
+            var parameters = new LinkedHashMap<>(cluster.toMap(common));
+            parameters.put("rate", rate);
+            session.printJson(runner.toMap("failover", parameters, result));
         }
         return 0;
     }
 
-    private Map<Figure, Double> run(Product product, int number) {
-        var topic = "failover-" + number;
-        product.createTopic(cluster.topic(product, topic, 1));
-        try (var load = new KafkaFailoverLoad(product.bootstrap(), topic, rate)) {
+    private Map<BenchmarkMetric, Double> run(SystemUnderTest system, int runNumber) {
+        var topic = "failover-" + runNumber;
+        system.createTopic(cluster.topic(system, topic, 1));
+        try (var load = new KafkaFailoverLoadGenerator(system.bootstrap(), topic, rate)) {
             load.awaitMore(2 * rate);
-            load.forgetPause();
-            var restart = product.killLeader(topic);
+            load.resetLongestPause();
+            var restart = system.killLeader(topic);
             load.awaitMore(2 * rate);
-            double blindMs = load.longestPauseMs();
+            double failoverMs = load.longestPauseMs();
             restart.run();
             load.awaitMore(rate);
-            load.finish();
-            return Map.of(BLIND, blindMs);
+            load.stopAndVerify();
+            return Map.of(FAILOVER_TIME, failoverMs);
         } catch (IllegalStateException e) {
-            throw new CompareFailure(product.name() + ": " + e.getMessage(), e);
+            throw new ComparisonException(system.name() + ": " + e.getMessage(), e);
         }
     }
 }

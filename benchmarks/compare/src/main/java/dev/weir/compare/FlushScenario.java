@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
-import dev.weir.compare.figures.DurationHistogram;
+import dev.weir.compare.metrics.DurationHistogram;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,7 +39,7 @@ final class FlushScenario implements Callable<Integer> {
     private static final int FILE_BYTES = 32 << 20;
     private static final int WARM_UP = 1_000;
 
-    @Mixin private CommonOptions common = new CommonOptions();
+    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
 
     @Option(
             names = "--replicas",
@@ -59,9 +59,9 @@ final class FlushScenario implements Callable<Integer> {
     @Override
     public Integer call() {
         if (count < 1 || replicas.stream().anyMatch(files -> files < 1)) {
-            throw new CompareFailure("use --count and --replicas of 1 or more");
+            throw new ComparisonException("use --count and --replicas of 1 or more");
         }
-        try (var session = new Session(common)) {
+        try (var session = new BenchmarkSession(common)) {
             var runs = new ArrayList<Map<String, Object>>();
             for (var run = 1; run <= common.runs; run++) {
                 for (var files : replicas) {
@@ -70,15 +70,15 @@ final class FlushScenario implements Callable<Integer> {
             }
             var map = new LinkedHashMap<String, Object>();
             map.put("scenario", "flushes");
-            map.put("machine", Machine.facts(session.directory()));
+            map.put("machine", MachineInfo.describe(session.directory()));
             map.put("runs", runs);
             session.printJson(map);
         }
         return 0;
     }
 
-    private Map<String, Object> measure(Session session, int run, int files) {
-        var taken = new DurationHistogram();
+    private Map<String, Object> measure(BenchmarkSession session, int run, int files) {
+        var latencies = new DurationHistogram();
         var channels = new ArrayList<FileChannel>();
         try (var threads = Executors.newFixedThreadPool(files)) {
             for (var file = 0; file < files; file++) {
@@ -89,7 +89,7 @@ final class FlushScenario implements Callable<Integer> {
                 var startNs = System.nanoTime();
                 flushAll(channels, position, threads);
                 if (i >= WARM_UP) {
-                    taken.record(System.nanoTime() - startNs);
+                    latencies.record(System.nanoTime() - startNs);
                 }
             }
             for (var channel : channels) {
@@ -105,15 +105,15 @@ final class FlushScenario implements Callable<Integer> {
                                 "run %d, %d at a time: p50 %.3f ms, p99 %.3f ms",
                                 run,
                                 files,
-                                taken.percentileMs(0.5),
-                                taken.percentileMs(0.99))));
+                                latencies.percentileMs(0.5),
+                                latencies.percentileMs(0.99))));
         return Map.of(
                 "replicas",
                 files,
                 "p50Ms",
-                taken.percentileMs(0.5),
+                latencies.percentileMs(0.5),
                 "p99Ms",
-                taken.percentileMs(0.99));
+                latencies.percentileMs(0.99));
     }
 
     /// Written once, as a log's space is: then a flush changes no structure of the file system.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
-import dev.weir.compare.Product.TimedLoad;
-import dev.weir.compare.figures.Figure;
+import dev.weir.compare.SystemUnderTest.LatencyWorkload;
+import dev.weir.compare.metrics.BenchmarkMetric;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,18 +33,19 @@ import java.util.concurrent.Callable;
         })
 final class LatencyScenario implements Callable<Integer> {
 
-    private static final Figure P50 = new Figure("p50Ms", "p50 ms", 3);
-    private static final Figure P99 = new Figure("p99Ms", "p99 ms", 3);
-    private static final Figure P999 = new Figure("p999Ms", "p99.9 ms", 3);
-    private static final Figure MAX = new Figure("maxMs", "max ms", 3);
-    private static final Figure RATE = new Figure("recordsPerSecond", "records/s", 0);
+    private static final BenchmarkMetric P50 = new BenchmarkMetric("p50Ms", "p50 ms", 3);
+    private static final BenchmarkMetric P99 = new BenchmarkMetric("p99Ms", "p99 ms", 3);
+    private static final BenchmarkMetric P999 = new BenchmarkMetric("p999Ms", "p99.9 ms", 3);
+    private static final BenchmarkMetric MAX = new BenchmarkMetric("maxMs", "max ms", 3);
+    private static final BenchmarkMetric RATE =
+            new BenchmarkMetric("recordsPerSecond", "records/s", 0);
 
     private static final String RATE_PREFIX = "rate-";
     private static final int RATE_PARTITIONS = 6;
 
-    @Mixin private CommonOptions common = new CommonOptions();
-    @Mixin private ClusterOptions cluster = new ClusterOptions();
-    @Mixin private KafkaOptions kafka = new KafkaOptions();
+    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
+    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
+    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--mode",
@@ -71,7 +72,7 @@ final class LatencyScenario implements Callable<Integer> {
             names = "--group",
             description =
                     "The consumers are members of a consumer group, and commit by themselves.")
-    private boolean isGroup;
+    private boolean useGroup;
 
     @Override
     public Integer call() {
@@ -79,54 +80,53 @@ final class LatencyScenario implements Callable<Integer> {
         var rate = isOneInFlight ? 0 : rate();
         var partitions = isOneInFlight ? 1 : RATE_PARTITIONS;
         if (seconds < 1 || warmUpSeconds < 0 || cluster.recordSize < Long.BYTES) {
-            throw new CompareFailure("use --seconds 1 or more, and --record-size 8 or more");
+            throw new ComparisonException("use --seconds 1 or more, and --record-size 8 or more");
         }
-        try (var session = new Session(common)) {
-            var duel =
-                    new Duel(
+        try (var session = new BenchmarkSession(common)) {
+            var runner =
+                    new AlternatingRunner(
                             session,
-                            session.startWeir(ClusterOptions.NODES, kafka),
-                            session.startOther(ClusterOptions.NODES, kafka));
-            cluster.warmUp(session, duel);
+                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
+                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
+            cluster.warmUp(session, runner);
             var result =
-                    duel.alternate(
+                    runner.alternate(
                             List.of(P50, P99, P999, MAX, RATE),
-                            (product, number) -> {
+                            (system, runNumber) -> {
                                 var load =
-                                        new TimedLoad(
-                                                "run-" + number,
+                                        new LatencyWorkload(
+                                                "run-" + runNumber,
                                                 partitions,
                                                 cluster.recordSize,
                                                 isOneInFlight,
                                                 rate,
                                                 warmUpSeconds,
                                                 seconds,
-                                                isGroup ? "run-" + number : "");
-                                product.createTopic(
-                                        cluster.topic(product, load.topic(), partitions));
-                                var timed = product.latency(load);
-                                check(product, timed, rate * seconds);
-                                session.deleteTopic(product, load.topic());
+                                                useGroup ? "run-" + runNumber : "");
+                                system.createTopic(cluster.topic(system, load.topic(), partitions));
+                                var latencyResult = system.latency(load);
+                                check(system, latencyResult, rate * seconds);
+                                session.deleteTopic(system, load.topic());
                                 return Map.of(
                                         P50,
-                                        timed.p50Ms(),
+                                        latencyResult.p50Ms(),
                                         P99,
-                                        timed.p99Ms(),
+                                        latencyResult.p99Ms(),
                                         P999,
-                                        timed.p999Ms(),
+                                        latencyResult.p999Ms(),
                                         MAX,
-                                        timed.maxMs(),
+                                        latencyResult.maxMs(),
                                         RATE,
-                                        timed.records() / (double) seconds);
+                                        latencyResult.records() / (double) seconds);
                             });
             session.print(result.table());
-            session.print(duel.products().stream().map(Product::describe).toList());
-            var asked = cluster.toMap(common);
-            asked.put("mode", mode);
-            asked.put("warmUpSeconds", warmUpSeconds);
-            asked.put("seconds", seconds);
-            asked.put("group", isGroup);
-            session.printJson(duel.toMap("latency", asked, result));
+            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
+            var parameters = cluster.toMap(common);
+            parameters.put("mode", mode);
+            parameters.put("warmUpSeconds", warmUpSeconds);
+            parameters.put("seconds", seconds);
+            parameters.put("group", useGroup);
+            session.printJson(runner.toMap("latency", parameters, result));
         }
         return 0;
     }
@@ -143,17 +143,18 @@ final class LatencyScenario implements Callable<Integer> {
         } catch (NumberFormatException e) {
             // said below
         }
-        throw new CompareFailure("--mode %s: use one-in-flight or rate-1000".formatted(mode));
+        throw new ComparisonException("--mode %s: use one-in-flight or rate-1000".formatted(mode));
     }
 
     /// Every record that was sent came: the clients see to that. Here: that none was left out of
     /// the window.
-    private static void check(Product product, Product.Timed timed, long expected) {
-        var missing = Math.abs(timed.records() - expected);
-        if (timed.records() == 0 || expected > 0 && missing > 1) {
-            throw new CompareFailure(
+    private static void check(
+            SystemUnderTest system, SystemUnderTest.LatencyResult latencyResult, long expected) {
+        var missing = Math.abs(latencyResult.records() - expected);
+        if (latencyResult.records() == 0 || expected > 0 && missing > 1) {
+            throw new ComparisonException(
                     "%s: %d records were timed and %d were due: no figure is worth much"
-                            .formatted(product.name(), timed.records(), expected));
+                            .formatted(system.name(), latencyResult.records(), expected));
         }
     }
 }

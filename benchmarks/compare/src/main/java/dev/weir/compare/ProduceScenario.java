@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
-import dev.weir.compare.Product.Load;
+import dev.weir.compare.SystemUnderTest.ThroughputWorkload;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,9 +27,9 @@ import java.util.concurrent.Callable;
         })
 final class ProduceScenario implements Callable<Integer> {
 
-    @Mixin private CommonOptions common = new CommonOptions();
-    @Mixin private ClusterOptions cluster = new ClusterOptions();
-    @Mixin private KafkaOptions kafka = new KafkaOptions();
+    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
+    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
+    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--partitions",
@@ -47,31 +47,33 @@ final class ProduceScenario implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var session = new Session(common)) {
-            var duel =
-                    new Duel(
+        try (var session = new BenchmarkSession(common)) {
+            var runner =
+                    new AlternatingRunner(
                             session,
-                            session.startWeir(ClusterOptions.NODES, kafka),
-                            session.startOther(ClusterOptions.NODES, kafka));
-            cluster.warmUp(session, duel);
-            var count = Defaults.records(records, cluster.recordSize);
+                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
+                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
+            cluster.warmUp(session, runner);
+            var count = OptionDefaults.records(records, cluster.recordSize);
             var result =
-                    duel.alternate(
-                            Duel.LOAD_FIGURES,
-                            (product, number) -> {
-                                var load = new Load("run-" + number, cluster.recordSize, count);
-                                var measured =
-                                        cluster.produce(session, product, load, partitions, duel);
-                                session.deleteTopic(product, load.topic());
-                                return measured;
+                    runner.alternate(
+                            AlternatingRunner.THROUGHPUT_METRICS,
+                            (system, runNumber) -> {
+                                var load =
+                                        new ThroughputWorkload(
+                                                "run-" + runNumber, cluster.recordSize, count);
+                                var measurements =
+                                        cluster.produce(session, system, load, partitions, runner);
+                                session.deleteTopic(system, load.topic());
+                                return measurements;
                             });
             session.print(result.table());
-            session.print(duel.idleLines());
-            session.print(duel.products().stream().map(Product::describe).toList());
-            var asked = cluster.toMap(common);
-            asked.put("partitions", partitions);
-            asked.put("records", count);
-            session.printJson(duel.toMap("produce", asked, result));
+            session.print(runner.idleLines());
+            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
+            var parameters = cluster.toMap(common);
+            parameters.put("partitions", partitions);
+            parameters.put("records", count);
+            session.printJson(runner.toMap("produce", parameters, result));
         }
         return 0;
     }

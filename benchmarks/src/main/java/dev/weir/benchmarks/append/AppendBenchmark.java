@@ -107,16 +107,16 @@ public final class AppendBenchmark {
             for (var load : option("--load").split(",", -1)) {
                 var rounds = new LinkedHashMap<String, List<double[]>>();
                 for (var i = 0; i < Integer.parseInt(option("--rounds")); i++) {
-                    for (var way : option("--ways").split(",", -1)) {
-                        rounds.computeIfAbsent(way, _ -> new ArrayList<>())
-                                .add(cell(way, batch, load));
+                    for (var strategy : option("--ways").split(",", -1)) {
+                        rounds.computeIfAbsent(strategy, _ -> new ArrayList<>())
+                                .add(runTrial(strategy, batch, load));
                     }
                 }
                 rounds.forEach(
-                        (way, figures) ->
+                        (strategy, measurements) ->
                                 System.out.printf(
                                         "| %s | %s | %s | %s |%n",
-                                        way, batch, load, medians(figures)));
+                                        strategy, batch, load, medians(measurements)));
             }
         }
     }
@@ -135,28 +135,30 @@ public final class AppendBenchmark {
                 .collect(Collectors.joining(" | "));
     }
 
-    private double[] cell(String way, String batch, String load)
+    private double[] runTrial(String strategy, String batch, String load)
             throws IOException, InterruptedException {
         var directory = Files.createTempDirectory(Path.of(option("--dir")), "append");
         try {
             var safepoints = directory.resolve("safepoints");
             var process =
-                    new ProcessBuilder(command(directory, safepoints, way, batch, load))
+                    new ProcessBuilder(command(directory, safepoints, strategy, batch, load))
                             .redirectError(ProcessBuilder.Redirect.INHERIT)
                             .start();
             var line = new String(process.getInputStream().readAllBytes()).strip();
             if (process.waitFor() != 0) {
                 throw new IOException("a cell ended with " + process.exitValue() + ": " + line);
             }
-            var figures = line + toSafepoint(safepoints);
-            return Arrays.stream(figures.split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
+            var measurements = line + timeToSafepoint(safepoints);
+            return Arrays.stream(measurements.split(" ", -1))
+                    .mapToDouble(Double::parseDouble)
+                    .toArray();
         } finally {
             delete(directory);
         }
     }
 
     private List<String> command(
-            Path directory, Path safepoints, String way, String batch, String load) {
+            Path directory, Path safepoints, String strategy, String batch, String load) {
         var rate = bytes("--rate");
         var paced = rate > 0;
         var command =
@@ -174,9 +176,9 @@ public final class AppendBenchmark {
                                 "-Xlog:safepoint:file=" + safepoints + "::filecount=0",
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                AppendCell.class.getName(),
+                                AppendTrial.class.getName(),
                                 directory.toString(),
-                                way,
+                                strategy,
                                 option("--logs"),
                                 batch,
                                 Long.toString(rate),
@@ -192,12 +194,12 @@ public final class AppendBenchmark {
         return command;
     }
 
-    private static String toSafepoint(Path log) throws IOException {
+    private static String timeToSafepoint(Path log) throws IOException {
         try (var lines = Files.lines(log)) {
             var all =
                     lines.map(SAFEPOINT::matcher)
                             .filter(Matcher::find)
-                            .mapToLong(found -> Long.parseLong(found.group(1)))
+                            .mapToLong(match -> Long.parseLong(match.group(1)))
                             .sorted()
                             .toArray();
             return " %.1f %.1f %.1f"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.dns;
 
-import dev.weir.client.net.LastKnownAddresses;
+import dev.weir.client.net.FallbackDnsCache;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/// Puts [LastKnownAddresses] behind every name lookup of the process, including those of Ratis,
-/// Netty and the controller's probes. The JVM finds it through `ServiceLoader` (JEP 418).
+/// Puts [FallbackDnsCache] behind every name lookup of the process, including those of Ratis, Netty
+/// and the controller's probes. The JVM finds it through `ServiceLoader` (JEP 418).
 ///
 /// The JDK's `networkaddress.cache.stale.ttl` is not sufficient: it makes one caller wait for each
 /// refresh, which takes 10 s or more while the name server is silent.
@@ -35,7 +35,7 @@ public final class LastKnownResolverProvider extends InetAddressResolverProvider
     private static final class Resolver implements InetAddressResolver {
 
         private final InetAddressResolver builtin;
-        private final Map<Integer, LastKnownAddresses> byPolicy = new ConcurrentHashMap<>();
+        private final Map<Integer, FallbackDnsCache> byPolicy = new ConcurrentHashMap<>();
 
         Resolver(InetAddressResolver builtin) {
             this.builtin = builtin;
@@ -48,10 +48,10 @@ public final class LastKnownResolverProvider extends InetAddressResolverProvider
             return addresses.resolve(host).stream();
         }
 
-        private LastKnownAddresses create(LookupPolicy policy) {
-            return new LastKnownAddresses(
+        private FallbackDnsCache create(LookupPolicy policy) {
+            return new FallbackDnsCache(
                     host -> builtin.lookupByName(host, policy).toList(),
-                    LastKnownAddresses.FRESH_WAIT);
+                    FallbackDnsCache.FRESH_WAIT);
         }
 
         @Override

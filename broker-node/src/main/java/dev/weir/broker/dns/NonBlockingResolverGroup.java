@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.dns;
 
-import dev.weir.client.net.LastKnownAddresses;
+import dev.weir.client.net.FallbackDnsCache;
 
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
@@ -44,12 +44,12 @@ public final class NonBlockingResolverGroup extends AddressResolverGroup<InetSoc
         Runnable lookup =
                 () -> {
                     try {
-                        promise.trySuccess(select.apply(LastKnownAddresses.system().resolve(host)));
+                        promise.trySuccess(select.apply(FallbackDnsCache.system().resolve(host)));
                     } catch (UnknownHostException | RuntimeException e) {
                         promise.tryFailure(e);
                     }
                 };
-        if (LastKnownAddresses.isLiteral(host)) {
+        if (FallbackDnsCache.isLiteral(host)) {
             lookup.run();
         } else {
             Thread.ofVirtual().name("weir-resolve").start(lookup);

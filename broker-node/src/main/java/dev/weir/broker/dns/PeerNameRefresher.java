@@ -2,14 +2,14 @@
 package dev.weir.broker.dns;
 
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.client.net.LastKnownAddresses;
+import dev.weir.client.net.FallbackDnsCache;
 import dev.weir.client.net.NodeAddress;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.mailbox.PeriodicTask;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
-import dev.weir.turns.NamedThreads;
-import dev.weir.turns.PeriodicTask;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +27,11 @@ public final class PeerNameRefresher implements ImageListener {
     private static final long PERIOD_MS = 10_000;
 
     private final MetadataSource metadata;
-    private final ScheduledThreadPoolExecutor thread =
+    private final ScheduledThreadPoolExecutor scheduler =
             new ScheduledThreadPoolExecutor(
-                    1, new NamedThreads("peer-names"), new ThreadPoolExecutor.DiscardPolicy());
+                    1,
+                    new NamedThreadFactory("peer-names"),
+                    new ThreadPoolExecutor.DiscardPolicy());
 
     /// Owned by the thread that applies metadata.
     private @Nullable BrokersImage brokers;
@@ -43,11 +45,13 @@ public final class PeerNameRefresher implements ImageListener {
     /// @return stops it
     public static Runnable start(MetadataSource metadata) {
         var refresher = new PeerNameRefresher(metadata);
-        var _ = PeriodicTask.start(refresher.thread, PERIOD_MS, "peer names", refresher::refresh);
+        var _ =
+                PeriodicTask.start(
+                        refresher.scheduler, PERIOD_MS, "peer names", refresher::refresh);
         var subscription = metadata.subscribe(refresher);
         return () -> {
             subscription.close();
-            refresher.thread.shutdownNow();
+            refresher.scheduler.shutdownNow();
         };
     }
 
@@ -55,7 +59,7 @@ public final class PeerNameRefresher implements ImageListener {
     public void onSnapshot(ClusterImage image) {
         if (!image.brokers().equals(brokers)) {
             brokers = image.brokers();
-            thread.execute(this::refresh);
+            scheduler.execute(this::refresh);
         }
     }
 
@@ -65,14 +69,14 @@ public final class PeerNameRefresher implements ImageListener {
     }
 
     private void refresh() {
-        var ofVoters =
+        var voterHosts =
                 metadata.status().voters().stream()
                         .map(voter -> NodeAddress.parse(voter.address()).host());
-        var ofBrokers =
+        var brokerHosts =
                 metadata.image().brokers().all().stream()
                         .map(broker -> broker.registration().internalEndpoint().host());
-        Stream.concat(ofVoters, ofBrokers)
+        Stream.concat(voterHosts, brokerHosts)
                 .distinct()
-                .forEach(LastKnownAddresses.system()::prefetch);
+                .forEach(FallbackDnsCache.system()::prefetch);
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.net.FirstBytes;
-import dev.weir.client.net.WideFrames;
+import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.client.net.LargeHttp2Frames;
 
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
@@ -39,10 +39,10 @@ public final class GrpcServer implements AutoCloseable {
     /// they give up must not end those of the others. A client resets every call that is refused
     /// while it is still sending, so the limit is several times the default number of concurrent
     /// calls.
-    private static final int RESETS_MAX = 1_000;
+    private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_S = 30;
-    private static final int HEADER_BYTES_MAX = 8 * 1024;
+    private static final int MAX_HEADER_BYTES = 8 * 1024;
 
     /// What a peer may have on its way, in bytes: five batches of 256 KiB, as a producer sends to
     /// one partition, fit in. With 1 MiB it would stop and wait for each grant. A connection that
@@ -50,17 +50,17 @@ public final class GrpcServer implements AutoCloseable {
     private static final int FLOW_WINDOW_BYTES = 2 * 1024 * 1024;
 
     /// Silence after which a peer is asked whether it lives: gRPC takes no shorter time.
-    public static final long PING_AFTER_MS = 10_000;
+    public static final long KEEP_ALIVE_TIME_MS = 10_000;
 
     /// What gRPC logs, with a stack trace, whenever a peer sends nonsense: not above DEBUG a
     /// request.
-    private static final List<Logger> NOISY =
+    private static final List<Logger> NOISY_LOGGERS =
             List.of(
                     Logger.getLogger("io.grpc.netty.NettyServerStream"),
                     Logger.getLogger("io.grpc.netty.NettyServerHandler"));
 
     static {
-        NOISY.forEach(logger -> logger.setLevel(Level.SEVERE));
+        NOISY_LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
     }
 
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
@@ -69,7 +69,7 @@ public final class GrpcServer implements AutoCloseable {
     private final HealthStatusManager health;
 
     /// Who connects.
-    public enum Peers {
+    public enum PeerType {
         /// Anybody: silent connections end, old ones too.
         CLIENTS,
         /// Other nodes of the cluster: connections stay, and dead ones are noticed fast.
@@ -79,21 +79,21 @@ public final class GrpcServer implements AutoCloseable {
     /// Where to listen, and how much to let in.
     ///
     /// @param address port 0 for any free one
-    /// @param messageBytesMax largest message, before and after its decompression
-    /// @param callsMax unfinished calls of one connection
-    /// @param connectionsMax connections, over all peers
-    /// @param answerMs how long a peer that was silent for [#PING_AFTER_MS] may take to answer a
-    ///   ping before its connection is closed
-    /// @param peers who connects
+    /// @param maxMessageBytes largest message, before and after its decompression
+    /// @param maxCalls unfinished calls of one connection
+    /// @param maxConnections connections, over all peers
+    /// @param keepAliveTimeoutMs how long a peer that was silent for [#KEEP_ALIVE_TIME_MS] may take
+    ///   to answer a ping before its connection is closed
+    /// @param peerType who connects
     /// @param clusterId what the node belongs to: calls of clients that are for another cluster are
     ///   refused
-    public record Listener(
+    public record ListenerConfig(
             InetSocketAddress address,
-            int messageBytesMax,
-            int callsMax,
-            int connectionsMax,
-            long answerMs,
-            Peers peers,
+            int maxMessageBytes,
+            int maxCalls,
+            int maxConnections,
+            long keepAliveTimeoutMs,
+            PeerType peerType,
             UUID clusterId) {}
 
     private GrpcServer(Server server, HealthStatusManager health) {
@@ -105,87 +105,96 @@ public final class GrpcServer implements AutoCloseable {
     ///
     /// @throws IOException if the address cannot be bound
     public static GrpcServer start(
-            Listener listener,
+            ListenerConfig listener,
             EventLoops loops,
             List<ServerServiceDefinition> services,
-            NodeState state,
+            NodeReadiness state,
             NodeMetrics metrics)
             throws IOException {
         return start(listener, loops, services, state, metrics, null);
     }
 
-    /// Listens; the health service says NOT_SERVING until [#serving].
+    /// Listens; the health service says NOT_SERVING until [#setServing].
     ///
     /// @param loops serve the connections; closed by their owner, after the server
     /// @param services ours; health and reflection are added
-    /// @param other spoken at the same port; `null`: none
+    /// @param otherProtocol spoken at the same port; `null`: none
     /// @throws IOException if the address cannot be bound
     public static GrpcServer start(
-            Listener listener,
+            ListenerConfig listener,
             EventLoops loops,
             List<ServerServiceDefinition> services,
-            NodeState state,
+            NodeReadiness state,
             NodeMetrics metrics,
-            FirstBytes.@Nullable Other other)
+            ProtocolDetector.@Nullable AlternateProtocol otherProtocol)
             throws IOException {
         var health = new HealthStatusManager();
         health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
-        var http2 = WideFrames.of(InsecureServerCredentials.create());
+        var http2 = LargeHttp2Frames.wrap(InsecureServerCredentials.create());
         var builder =
                 NettyServerBuilder.forAddress(
                                 listener.address(),
-                                other == null ? http2 : FirstBytes.shared(http2, other))
+                                otherProtocol == null
+                                        ? http2
+                                        : ProtocolDetector.shared(http2, otherProtocol))
                         .withChildOption(ChannelOption.ALLOCATOR, loops.buffers())
-                        .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, WideFrames.reads())
-                        .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WideFrames.writes())
+                        .withChildOption(
+                                ChannelOption.RECVBUF_ALLOCATOR,
+                                LargeHttp2Frames.receiveAllocator())
+                        .withChildOption(
+                                ChannelOption.WRITE_BUFFER_WATER_MARK,
+                                LargeHttp2Frames.writeWaterMark())
                         .channelType(loops.serverChannelType())
                         .bossEventLoopGroup(loops.acceptor())
                         .workerEventLoopGroup(loops.workers())
                         .directExecutor()
-                        .intercept(new CallGuard(state, listener.peers() == Peers.NODES))
-                        .addTransportFilter(bound(listener, metrics))
+                        .intercept(
+                                new CallerInterceptor(state, listener.peerType() == PeerType.NODES))
+                        .addTransportFilter(connectionLimiter(listener, metrics))
                         .addService(health.getHealthService())
                         .addService(ProtoReflectionServiceV1.newInstance())
-                        .addService(oldReflection());
-        if (listener.peers() == Peers.CLIENTS) {
-            builder.intercept(new ClusterGuard(listener.clusterId())); // runs before the one above
+                        .addService(legacyReflection());
+        if (listener.peerType() == PeerType.CLIENTS) {
+            builder.intercept(
+                    new ClusterIdInterceptor(listener.clusterId())); // runs before the one above
         }
         services.forEach(builder::addService);
-        limit(builder, listener);
+        applyLimits(builder, listener);
         return new GrpcServer(builder.build().start(), health);
     }
 
-    private static ConnectionBound bound(Listener listener, NodeMetrics metrics) {
-        return switch (listener.peers()) {
+    private static ConnectionLimiter connectionLimiter(
+            ListenerConfig listener, NodeMetrics metrics) {
+        return switch (listener.peerType()) {
             case CLIENTS ->
-                    new ConnectionBound(
-                            listener.connectionsMax(),
+                    new ConnectionLimiter(
+                            listener.maxConnections(),
                             metrics::connections,
-                            metrics::connectionRefused);
+                            metrics::connectionRejected);
             case NODES ->
-                    new ConnectionBound(
-                            listener.connectionsMax(), metrics::nodeConnections, () -> {});
+                    new ConnectionLimiter(
+                            listener.maxConnections(), metrics::nodeConnections, () -> {});
         };
     }
 
-    private static void limit(NettyServerBuilder builder, Listener listener) {
-        builder.maxConcurrentCallsPerConnection(listener.callsMax())
-                .maxInboundMessageSize(listener.messageBytesMax())
-                .maxInboundMetadataSize(HEADER_BYTES_MAX)
+    private static void applyLimits(NettyServerBuilder builder, ListenerConfig listener) {
+        builder.maxConcurrentCallsPerConnection(listener.maxCalls())
+                .maxInboundMessageSize(listener.maxMessageBytes())
+                .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .flowControlWindow(FLOW_WINDOW_BYTES)
                 .handshakeTimeout(10, TimeUnit.SECONDS)
-                .keepAliveTime(PING_AFTER_MS, TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(listener.answerMs(), TimeUnit.MILLISECONDS);
-        if (listener.peers() == Peers.CLIENTS) {
-            limitClients(builder);
+                .keepAliveTime(KEEP_ALIVE_TIME_MS, TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(listener.keepAliveTimeoutMs(), TimeUnit.MILLISECONDS);
+        if (listener.peerType() == PeerType.CLIENTS) {
+            applyClientLimits(builder);
             builder.addStreamTracerFactory(
-                    new PartialRequests(
-                            Runtime.getRuntime().maxMemory(), listener.messageBytesMax()));
+                    new PartialRequestLimiter(
+                            Runtime.getRuntime().maxMemory(), listener.maxMessageBytes()));
         }
     }
 
-    private static void limitClients(NettyServerBuilder builder) {
-        builder.maxRstFramesPerWindow(RESETS_MAX, RESET_WINDOW_S)
+    private static void applyClientLimits(NettyServerBuilder builder) {
+        builder.maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_S)
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .maxConnectionIdle(5, TimeUnit.MINUTES)
@@ -199,17 +208,17 @@ public final class GrpcServer implements AutoCloseable {
     }
 
     /// From now on the health service says SERVING, or not.
-    public void serving(boolean serves) {
+    public void setServing(boolean isServing) {
         health.setStatus(
                 HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
-                serves ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+                isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
     }
 
     /// Takes no new calls; those under way may finish for so long.
     public void stop(long graceMs) {
         health.enterTerminalState();
         server.shutdown();
-        if (!terminated(graceMs)) {
+        if (!awaitTermination(graceMs)) {
             if (graceMs > 0) {
                 LOG.info(
                         "Waited {} ms (shutdown.drain.ms) for client calls to finish; cancelling"
@@ -217,7 +226,7 @@ public final class GrpcServer implements AutoCloseable {
                         graceMs);
             }
             server.shutdownNow();
-            terminated(1_000);
+            awaitTermination(1_000);
         }
     }
 
@@ -228,7 +237,7 @@ public final class GrpcServer implements AutoCloseable {
         }
     }
 
-    private boolean terminated(long waitMs) {
+    private boolean awaitTermination(long waitMs) {
         try {
             return server.awaitTermination(waitMs, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -239,7 +248,7 @@ public final class GrpcServer implements AutoCloseable {
 
     /// Many tools still ask for v1alpha.
     @SuppressWarnings("deprecation")
-    private static BindableService oldReflection() {
+    private static BindableService legacyReflection() {
         return io.grpc.protobuf.services.ProtoReflectionService.newInstance();
     }
 }

@@ -4,8 +4,8 @@ package dev.weir.broker.grpc;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.ServerLimits;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.replica.clock.ClockWatch;
-import dev.weir.replica.clock.core.ClockDoubt;
+import dev.weir.replica.clock.ClockMonitor;
+import dev.weir.replica.clock.core.ClockAnomaly;
 
 import java.util.List;
 import java.util.UUID;
@@ -18,15 +18,15 @@ import java.util.UUID;
 /// @param commit that the build was made from; empty if it does not say
 /// @param clock whether the node's clock is believed
 public record ServerIdentity(
-        UUID clusterId, int nodeId, String version, String commit, ClockWatch clock) {
+        UUID clusterId, int nodeId, String version, String commit, ClockMonitor clock) {
 
     /// What a caller may count on beyond the plain contract.
     private static final List<String> FEATURES =
             List.of("idempotent-produce", "structured-records", "time-travel", "watch");
 
     /// Why the node removes nothing for its age now, for people; empty: it does.
-    public String clockDoubt() {
-        return clock.doubt().map(ClockDoubt::text).orElse("");
+    public String clockWarning() {
+        return clock.anomaly().map(ClockAnomaly::description).orElse("");
     }
 
     public GetServerInfoResponse info(ApiLimits limits) {
@@ -36,18 +36,18 @@ public record ServerIdentity(
                 .setVersion(version)
                 .setCommit(commit)
                 .setTimeMs(System.currentTimeMillis())
-                .setClockWarning(clockDoubt())
+                .setClockWarning(clockWarning())
                 .addAllFeatures(FEATURES)
                 .setLimits(
                         ServerLimits.newBuilder()
-                                .setMaxBatchBytes(limits.batchBytesMax())
-                                .setMaxMessageBytes(limits.messageBytesMax())
+                                .setMaxBatchBytes(limits.maxBatchBytes())
+                                .setMaxMessageBytes(limits.maxMessageBytes())
                                 .setInitialProduceCreditBytes(limits.produceCreditBytes())
-                                .setMaxInFlightBatches(ApiLimits.IN_FLIGHT_BATCHES_MAX)
+                                .setMaxInFlightBatches(ApiLimits.MAX_IN_FLIGHT_BATCHES)
                                 .setStreamIdleMs(limits.streamIdleMs())
-                                .setMaxSubscriptionsPerStream(limits.subscriptionsMax())
-                                .setMaxFetchCreditBytes(limits.fetchCreditBytesMax())
-                                .setMaxPartitionsPerRequest(limits.requestPartitionsMax()))
+                                .setMaxSubscriptionsPerStream(limits.maxSubscriptions())
+                                .setMaxFetchCreditBytes(limits.maxFetchCreditBytes())
+                                .setMaxPartitionsPerRequest(limits.maxRequestPartitions()))
                 .build();
     }
 }

@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.metadata.AssignedOffset;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.broker.security.TopicKey;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.log.salvage.LogSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.log.salvage.SalvageSummary;
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
@@ -64,14 +64,14 @@ class SalvageServiceTest {
         var cluster = new Cluster(leader);
         return new SalvageService(
                         cluster,
-                        new Access(Authorizer.ALLOW_ALL),
-                        new Changes(cluster, new AssignedOffset()))
+                        new AccessControl(Authorizer.ALLOW_ALL),
+                        new CommandSubmitter(cluster, new AppliedOffsetTracker()))
                 .salvage(
                         new PartitionKey(new TopicKey.ById(TOPIC), 0),
                         true,
                         true,
                         TestCallers.ANONYMOUS,
-                        (_, _, _) -> new DamagedReplica())
+                        (_, _, _) -> new CorruptReplica())
                 .toCompletableFuture();
     }
 
@@ -109,12 +109,12 @@ class SalvageServiceTest {
                         new PartitionCreated(TOPIC, 0, state)));
     }
 
-    private static final class DamagedReplica implements ReplicaSalvage {
+    private static final class CorruptReplica implements ReplicaSalvage {
 
         @Override
         public CompletableFuture<Scan> scan() {
             var log =
-                    new LogSummary(
+                    new SalvageSummary(
                             "t-0",
                             0,
                             9,
@@ -136,7 +136,7 @@ class SalvageServiceTest {
     }
 
     /// Elects a leader just before the salvage's election, which then changes nothing.
-    private static final class Cluster extends StubMetadata {
+    private static final class Cluster extends StubMetadataSource {
 
         private final int leader;
 
@@ -149,7 +149,8 @@ class SalvageServiceTest {
         public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
             setImage(imageLedBy(OptionalInt.of(leader)));
             return CompletableFuture.completedStage(
-                    new CommandOutcome.Committed(new CommandResult.Elected(new TreeSet<>()), 0));
+                    new CommandOutcome.Committed(
+                            new CommandResult.LeadersElected(new TreeSet<>()), 0));
         }
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static dev.weir.broker.api.ApiClient.batch;
-import static dev.weir.broker.api.ApiClient.refusal;
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,7 @@ import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.error.ErrorReason;
 
 import org.junit.jupiter.api.Test;
@@ -26,9 +26,9 @@ import java.util.regex.Pattern;
 class ClusterMetricsTest {
 
     @Test
-    void whatPassesTwoNodesCountsOnce(@TempDir Path directory) {
-        try (var cluster = ThreeNodes.start(directory, Map.of())) {
-            var client = new ApiClient(cluster.channel(1));
+    void forwardedRequestsAreCountedOnce(@TempDir Path directory) {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+            var client = new TestApiClient(cluster.channel(1));
             client.admin()
                     .createTopic(
                             CreateTopicRequest.newBuilder()
@@ -36,7 +36,7 @@ class ClusterMetricsTest {
                                     .setPartitions(3)
                                     .setReplicationFactor(1)
                                     .build());
-            var topic = ApiClient.topic("orders");
+            var topic = TestApiClient.topic("orders");
 
             for (int partition = 0; partition < 3; partition++) {
                 client.produce()
@@ -53,7 +53,7 @@ class ClusterMetricsTest {
                                 .setStart(StartPosition.newBuilder().setEarliest(true));
                 assertThat(client.fetch().read(read.build()).getRecordsCount()).isEqualTo(2);
                 var beyond = read.setStart(StartPosition.newBuilder().setOffset(9)).build();
-                assertThat(refusal(() -> client.fetch().read(beyond)).reason())
+                assertThat(rejection(() -> client.fetch().read(beyond)).reason())
                         .isEqualTo(ErrorReason.OFFSET_OUT_OF_RANGE);
             }
 
@@ -65,7 +65,7 @@ class ClusterMetricsTest {
         }
     }
 
-    private static double sum(ThreeNodes cluster, String meter) {
+    private static double sum(ThreeNodeCluster cluster, String meter) {
         var line = Pattern.compile("(?m)^" + Pattern.quote(meter) + "\\S* (\\S+)$");
         double sum = 0;
         for (int node = 1; node <= 3; node++) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static dev.weir.broker.api.ApiClient.batch;
-import static dev.weir.broker.api.ApiClient.refusal;
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -30,8 +30,8 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 
 import io.grpc.netty.NettyChannelBuilder;
@@ -52,36 +52,37 @@ import java.util.function.BooleanSupplier;
 /// What clients of a real node hear while its disk fails, hangs or rots.
 class FailingDiskTest {
 
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private final CountDownLatch hanging = new CountDownLatch(1);
-    private final CountDownLatch goesOn = new CountDownLatch(1);
+    private final CountDownLatch resume = new CountDownLatch(1);
 
     @TempDir private Path directory;
 
     @Test
-    void afterAFailedFlushNothingIsAcknowledgedAndReadsGoOn() {
+    void failedFlushRejectsWritesAndKeepsServingReads() {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var client = new ApiClient(node.channel());
+            var client = new TestApiClient(node.channel());
             var topic = client.createTopic("fails", 1);
             var other = client.createTopic("same-disk", 1);
             client.append(topic, batch("kept"));
             client.append(other, batch("kept too"));
             disk.inject(
-                    operation -> isFlushOfALog(operation) ? new Fault.IoError() : new Fault.None());
+                    operation ->
+                            isLogFlush(operation) ? new DiskFault.IoError() : new DiskFault.None());
 
-            var unanswered = refusal(() -> client.append(topic, batch("lost")));
-            disk.inject(_ -> new Fault.None());
-            var later = refusal(() -> client.append(topic, batch("later")));
+            var unknownOutcome = rejection(() -> client.append(topic, batch("lost")));
+            disk.inject(_ -> new DiskFault.None());
+            var later = rejection(() -> client.append(topic, batch("later")));
 
-            assertThat(unanswered.reason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+            assertThat(unknownOutcome.reason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
             assertThat(later.reason()).isEqualTo(ErrorReason.LOG_DIR_OFFLINE);
-            assertThat(later.saysWhenToRetry()).isTrue();
+            assertThat(later.hasRetryInfo()).isTrue();
             assertThat(valuesOf(client.readAll(topic).getRecordsList())).containsExactly("kept");
             assertThat(valuesOf(client.readAll(other).getRecordsList()))
                     .containsExactly("kept too");
-            assertThat(refusal(() -> client.append(other, batch("x"))).reason())
+            assertThat(rejection(() -> client.append(other, batch("x"))).reason())
                     .isEqualTo(ErrorReason.LOG_DIR_OFFLINE);
             assertThat(node.halts()).isEmpty();
         }
@@ -90,16 +91,16 @@ class FailingDiskTest {
     @Test
     void startsWithoutRebootAfterFileSystemWasReadOnly() {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var client = new ApiClient(node.channel());
+            var client = new TestApiClient(node.channel());
             var topic = client.createTopic("read-only", 1);
             client.append(topic, batch("kept"));
-            disk.inject(_ -> new Fault.IoError());
-            refusal(() -> client.append(topic, batch("refused")));
+            disk.inject(_ -> new DiskFault.IoError());
+            rejection(() -> client.append(topic, batch("refused")));
             awaitNoLeader(client, topic);
 
-            node.restart(() -> disk.inject(_ -> new Fault.None()));
+            node.restart(() -> disk.inject(_ -> new DiskFault.None()));
 
-            var restarted = new ApiClient(node.channel());
+            var restarted = new TestApiClient(node.channel());
             restarted.append(topic, batch("later"));
             assertThat(valuesOf(restarted.readAll(topic).getRecordsList()))
                     .containsExactly("kept", "later");
@@ -109,10 +110,10 @@ class FailingDiskTest {
     @Test
     void onlyReplicaThatLostSegmentIsSalvagedInsteadOfElectedUncleanly() {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var topic = new ApiClient(node.channel()).createTopic("lost", 1);
-            new ApiClient(node.channel()).append(topic, batch("deleted"));
+            var topic = new TestApiClient(node.channel()).createTopic("lost", 1);
+            new TestApiClient(node.channel()).append(topic, batch("deleted"));
             node.restart(() -> {});
-            new ApiClient(node.channel()).append(topic, batch("kept"));
+            new TestApiClient(node.channel()).append(topic, batch("kept"));
             var partition = PartitionRef.newBuilder().setTopic(topic);
             var salvage =
                     SalvagePartitionRequest.newBuilder()
@@ -120,9 +121,9 @@ class FailingDiskTest {
                             .setExecute(true)
                             .build();
             assertThat(
-                            refusal(
+                            rejection(
                                             () ->
-                                                    new ApiClient(node.channel())
+                                                    new TestApiClient(node.channel())
                                                             .admin()
                                                             .salvagePartition(salvage))
                                     .reason())
@@ -134,14 +135,14 @@ class FailingDiskTest {
                                     files(disk, directory.toAbsolutePath().resolve("data"))
                                             .getFirst()));
 
-            var client = new ApiClient(node.channel());
+            var client = new TestApiClient(node.channel());
             awaitNoLeader(client, topic);
             var unclean =
                     ElectLeadersRequest.newBuilder()
                             .addPartitions(partition)
                             .setType(ElectionType.ELECTION_TYPE_UNCLEAN)
                             .build();
-            assertThat(refusal(() -> client.admin().electLeaders(unclean)).reason())
+            assertThat(rejection(() -> client.admin().electLeaders(unclean)).reason())
                     .isEqualTo(ErrorReason.SALVAGE_REQUIRED);
             assertThat(client.admin().salvagePartition(salvage).getLostList())
                     .containsExactly(OffsetRange.newBuilder().setEndOffset(1).build());
@@ -155,7 +156,7 @@ class FailingDiskTest {
         }
     }
 
-    private static void awaitNoLeader(ApiClient client, TopicRef topic) {
+    private static void awaitNoLeader(TestApiClient client, TopicRef topic) {
         var describe = DescribeTopicRequest.newBuilder().setTopic(topic).build();
         await(
                 () ->
@@ -175,12 +176,12 @@ class FailingDiskTest {
     }
 
     @Test
-    void tellsOfAnUnknownOutcomeBeforeTheCallersDeadline() throws Exception {
+    void reportsUnknownOutcomeBeforeCallerDeadline() throws Exception {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var client = new ApiClient(node.channel());
+            var client = new TestApiClient(node.channel());
             var topic = client.createTopic("hangs", 1);
             client.append(topic, batch("a"));
-            hangAt(FailingDiskTest::isFlushOfALog);
+            hangAt(FailingDiskTest::isLogFlush);
             try {
                 var request =
                         AppendRequest.newBuilder()
@@ -188,102 +189,103 @@ class FailingDiskTest {
                                 .setRecordBatch(ByteString.copyFrom(batch("b")))
                                 .setPartition(0)
                                 .build();
-                var impatient =
+                var shortDeadlineStub =
                         ProduceServiceGrpc.newBlockingStub(node.channel())
                                 .withDeadlineAfter(6, TimeUnit.SECONDS);
 
-                assertThat(refusal(() -> impatient.append(request)).reason())
+                assertThat(rejection(() -> shortDeadlineStub.append(request)).reason())
                         .isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
             } finally {
-                goesOn.countDown();
+                resume.countDown();
             }
         }
     }
 
     @Test
-    void neverServesAStoredBatchThatIsDamaged() {
+    void neverServesCorruptStoredBatch() {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var topic = new ApiClient(node.channel()).createTopic("rots", 1);
+            var topic = new TestApiClient(node.channel()).createTopic("rots", 1);
             for (var value : List.of("sound", "needle", "sound too")) {
-                new ApiClient(node.channel()).append(topic, batch(value));
+                new TestApiClient(node.channel()).append(topic, batch(value));
             }
-            node.restart(() -> flipABitOf("needle"));
-            var client = new ApiClient(node.channel());
+            node.restart(() -> flipBitIn("needle"));
+            var client = new TestApiClient(node.channel());
 
             assertThat(read(client, topic, 0)).containsExactly("sound");
-            var refused = refusal(() -> read(client, topic, 1));
-            assertThat(refused.reason()).isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
-            assertThat(refused.metadata("offset")).isEqualTo("1");
+            var rejection = rejection(() -> read(client, topic, 1));
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
+            assertThat(rejection.metadata("offset")).isEqualTo("1");
             assertThat(read(client, topic, 2)).containsExactly("sound too");
             assertThat(offsetAt(client, topic, 0).getOffset()).isZero();
             var stream = RecordedStream.open(FetchServiceGrpc.newStub(node.channel())::fetch);
             stream.send(subscribe(topic, 1));
-            assertThat(refusal(stream.next().getError()).reason())
+            assertThat(rejection(stream.next().getError()).reason())
                     .isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
             stream.complete();
         }
     }
 
     @Test
-    void aPartitionWhoseLogIsStillBeingOpenedHasNoLeader() throws Exception {
+    void partitionHasNoLeaderWhileLogIsOpening() throws Exception {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var client = new ApiClient(node.channel());
-            var topic = ApiClient.topic("opens");
+            var client = new TestApiClient(node.channel());
+            var topic = TestApiClient.topic("opens");
             CompletableFuture<?> created;
             // Every call of the disk waits for its monitor.
             synchronized (disk) {
                 created = CompletableFuture.runAsync(() -> client.createTopic("opens", 1));
 
-                var refused = refusalOnceThereIsATopic(client, topic);
+                var rejection = rejectionOnceTopicExists(client, topic);
 
-                assertThat(refused.reason()).isEqualTo(ErrorReason.NO_LEADER);
-                assertThat(refused.saysWhenToRetry()).isTrue();
+                assertThat(rejection.reason()).isEqualTo(ErrorReason.NO_LEADER);
+                assertThat(rejection.hasRetryInfo()).isTrue();
             }
-            created.get(PATIENCE_S, TimeUnit.SECONDS);
+            created.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             assertThat(client.append(topic, batch("now")).getBaseOffset()).isZero();
         }
     }
 
-    private static ApiClient.Refusal refusalOnceThereIsATopic(ApiClient client, TopicRef topic) {
-        var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+    private static TestApiClient.Rejection rejectionOnceTopicExists(
+            TestApiClient client, TopicRef topic) {
+        var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (System.nanoTime() < deadlineNs) {
-            var refused = refusal(() -> client.append(topic, batch("early")));
-            if (refused.reason() != ErrorReason.UNKNOWN_TOPIC_OR_PARTITION) {
-                return refused;
+            var rejection = rejection(() -> client.append(topic, batch("early")));
+            if (rejection.reason() != ErrorReason.UNKNOWN_TOPIC_OR_PARTITION) {
+                return rejection;
             }
         }
         throw new AssertionError("no topic " + topic.getName());
     }
 
     @Test
-    void refusesCallsUntilItsPartitionsAreOpenAndEpochsOfItsEarlierLife() throws Exception {
+    void rejectsCallsUntilReadyAndEpochsFromBeforeRestart() throws Exception {
         try (var node = TestNode.startOn(disk, directory, Map.of())) {
-            var topic = new ApiClient(node.channel()).createTopic("restarts", 1);
-            int before = new ApiClient(node.channel()).append(topic, batch("a")).getLeaderEpoch();
+            var topic = new TestApiClient(node.channel()).createTopic("restarts", 1);
+            int before =
+                    new TestApiClient(node.channel()).append(topic, batch("a")).getLeaderEpoch();
             var port = node.node().port();
-            var restarted =
-                    CompletableFuture.runAsync(() -> node.restart(this::hangAtTheNextSidecar));
+            var restarted = CompletableFuture.runAsync(() -> node.restart(this::hangOnNextSidecar));
             try {
-                assertThat(hanging.await(PATIENCE_S, TimeUnit.SECONDS)).isTrue();
+                assertThat(hanging.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
                 var channel =
                         NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-                var early = new ApiClient(channel);
+                var early = new TestApiClient(channel);
 
-                var refused =
-                        refusal(
+                var rejection =
+                        rejection(
                                 () ->
                                         early.metadata()
                                                 .getServerInfo(
                                                         GetServerInfoRequest.getDefaultInstance()));
 
-                assertThat(refused.reason()).isEqualTo(ErrorReason.NODE_NOT_READY);
-                assertThat(refused.saysWhenToRetry()).isTrue();
+                assertThat(rejection.reason()).isEqualTo(ErrorReason.NODE_NOT_READY);
+                assertThat(rejection.hasRetryInfo()).isTrue();
                 channel.shutdownNow();
             } finally {
-                goesOn.countDown();
+                resume.countDown();
             }
-            restarted.get(PATIENCE_S, TimeUnit.SECONDS);
-            var client = new ApiClient(node.channel());
+            restarted.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            var client = new TestApiClient(node.channel());
             var stale =
                     AppendRequest.newBuilder()
                             .setTopic(topic)
@@ -291,10 +293,10 @@ class FailingDiskTest {
                             .setLeaderEpoch(before)
                             .setRecordBatch(ByteString.copyFrom(batch("b")))
                             .build();
-            var refused = refusal(() -> client.produce().append(stale));
+            var rejection = rejection(() -> client.produce().append(stale));
             int now = client.append(topic, batch("b")).getLeaderEpoch();
-            assertThat(refused.reason()).isEqualTo(ErrorReason.FENCED_LEADER_EPOCH);
-            assertThat(refused.metadata("epoch")).isEqualTo(String.valueOf(now));
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.FENCED_LEADER_EPOCH);
+            assertThat(rejection.metadata("epoch")).isEqualTo(String.valueOf(now));
             assertThat(now).isGreaterThan(before);
         }
     }
@@ -303,20 +305,20 @@ class FailingDiskTest {
         boolean holds(DiskOperation operation);
     }
 
-    private static boolean isOfALog(DiskOperation operation) {
+    private static boolean isLogOperation(DiskOperation operation) {
         return operation.path().toString().endsWith(".log");
     }
 
     /// A log whose sidecar is gone is not open before that is written anew.
-    private void hangAtTheNextSidecar() {
+    private void hangOnNextSidecar() {
         for (var log : files(disk, directory.toAbsolutePath().resolve("data"))) {
             disk.delete(Path.of(log.toString().replace(".log", ".sidecar")));
         }
         hangAt(operation -> operation.path().toString().endsWith(".sidecar"));
     }
 
-    private static boolean isFlushOfALog(DiskOperation operation) {
-        return operation.kind() == DiskOperation.Kind.FLUSH && isOfALog(operation);
+    private static boolean isLogFlush(DiskOperation operation) {
+        return operation.kind() == DiskOperation.Kind.FLUSH && isLogOperation(operation);
     }
 
     /// The first such operation, and all behind it, wait for `goesOn`.
@@ -326,22 +328,22 @@ class FailingDiskTest {
                     if (condition.holds(operation)) {
                         hanging.countDown();
                         try {
-                            goesOn.await(2 * PATIENCE_S, TimeUnit.SECONDS);
+                            resume.await(2 * TIMEOUT_SECONDS, TimeUnit.SECONDS);
                         } catch (InterruptedException e) {
                             throw new AssertionError(e);
                         }
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
     }
 
-    private void flipABitOf(String value) {
-        var wanted = ByteString.copyFromUtf8(value);
+    private void flipBitIn(String value) {
+        var pattern = ByteString.copyFromUtf8(value);
         for (var path : files(disk, directory.toAbsolutePath().resolve("data"))) {
             try (var file = disk.open(path)) {
                 var bytes = ByteBuffer.allocate(Math.toIntExact(file.sizeBytes()));
                 file.read(0, bytes);
-                int at = indexOf(bytes.array(), wanted.toByteArray());
+                int at = indexOf(bytes.array(), pattern.toByteArray());
                 if (at >= 0) {
                     file.write(at, ByteBuffer.wrap(new byte[] {(byte) (bytes.get(at) ^ 1)}));
                     file.flush();
@@ -352,9 +354,10 @@ class FailingDiskTest {
         throw new AssertionError("no file holds " + value);
     }
 
-    private static int indexOf(byte[] bytes, byte[] wanted) {
-        for (int at = 0; at + wanted.length <= bytes.length; at++) {
-            if (java.util.Arrays.mismatch(bytes, at, at + wanted.length, wanted, 0, wanted.length)
+    private static int indexOf(byte[] bytes, byte[] pattern) {
+        for (int at = 0; at + pattern.length <= bytes.length; at++) {
+            if (java.util.Arrays.mismatch(
+                            bytes, at, at + pattern.length, pattern, 0, pattern.length)
                     < 0) {
                 return at;
             }
@@ -370,7 +373,7 @@ class FailingDiskTest {
                 .toList();
     }
 
-    private static List<String> read(ApiClient client, TopicRef topic, long offset) {
+    private static List<String> read(TestApiClient client, TopicRef topic, long offset) {
         return valuesOf(
                 client.fetch()
                         .read(
@@ -381,7 +384,7 @@ class FailingDiskTest {
                         .getRecordsList());
     }
 
-    private static ListOffsetsResponse offsetAt(ApiClient client, TopicRef topic, long timeMs) {
+    private static ListOffsetsResponse offsetAt(TestApiClient client, TopicRef topic, long timeMs) {
         return client.fetch()
                 .listOffsets(
                         ListOffsetsRequest.newBuilder()

@@ -9,24 +9,24 @@ import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.Subscribe;
-import dev.weir.broker.NoPartitions;
+import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.fetch.FetchForwarder;
 import dev.weir.broker.fetch.FetchSubscription;
-import dev.weir.broker.fetch.ForwardedFetches;
 import dev.weir.broker.limits.FetchMemory;
-import dev.weir.broker.net.ErrorMapping;
-import dev.weir.broker.routing.Forwarding;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.ReadBounds;
 import dev.weir.broker.routing.ReadStart;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.SerialExecutor;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.OffsetQuestion;
-import dev.weir.turns.SerialTurns;
-import dev.weir.turns.StreamTimers;
+import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -55,23 +55,23 @@ import java.util.concurrent.TimeUnit;
 class ForwardedFetchTest {
 
     private static final int SELF = 9;
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
     private final TopicIdPartition partition = new TopicIdPartition(UUID.randomUUID(), 0);
     private final Leader one = new Leader();
     private final Leader two = new Leader();
     private final Map<Integer, Channel> peers = new HashMap<>();
-    private final StreamTimers timers = new StreamTimers();
+    private final StreamTimer timers = new StreamTimer();
     private final FetchMemory budget = new FetchMemory(1 << 20);
     private final Reader reader = new Reader();
-    private volatile Leadership leadership = new Leadership.Led(1, 0);
-    private ForwardedFetches fetches;
+    private volatile Leadership leadership = new Leadership.Leader(1, 0);
+    private FetchForwarder fetches;
 
     /// A node that takes fetch streams.
     private static final class Leader extends FetchServiceGrpc.FetchServiceImplBase {
 
         private final String name = "leader-" + UUID.randomUUID();
-        private final LinkedBlockingQueue<FetchRequest> came = new LinkedBlockingQueue<>();
+        private final LinkedBlockingQueue<FetchRequest> received = new LinkedBlockingQueue<>();
         private final Server server;
         private final ManagedChannel channel;
         private volatile StreamObserver<FetchResponse> out;
@@ -96,7 +96,7 @@ class ForwardedFetchTest {
             return new StreamObserver<>() {
                 @Override
                 public void onNext(FetchRequest request) {
-                    came.add(request);
+                    received.add(request);
                 }
 
                 @Override
@@ -127,7 +127,7 @@ class ForwardedFetchTest {
 
         private FetchRequest next() {
             try {
-                var next = came.poll(PATIENCE_S, TimeUnit.SECONDS);
+                var next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
                 if (next == null) {
                     throw new AssertionError("no request came");
                 }
@@ -147,7 +147,7 @@ class ForwardedFetchTest {
         }
 
         void push(Subscribe subscribe, long baseOffset, int leaderEpoch) {
-            var batch = ApiClient.batch("v" + baseOffset);
+            var batch = TestApiClient.batch("v" + baseOffset);
             RecordBatch.stamp(batch, 0, baseOffset, leaderEpoch);
             out.onNext(
                     FetchResponse.newBuilder()
@@ -158,11 +158,11 @@ class ForwardedFetchTest {
                             .build());
         }
 
-        void refuse(Subscribe subscribe, ApiError error) {
+        void reject(Subscribe subscribe, ApiError error) {
             out.onNext(
                     FetchResponse.newBuilder()
                             .setSubscriptionId(subscribe.getSubscriptionId())
-                            .setError(ErrorMapping.toStatus(error))
+                            .setError(ApiErrorMapper.toStatus(error))
                             .build());
         }
 
@@ -175,18 +175,18 @@ class ForwardedFetchTest {
     /// What the reader heard.
     ///
     /// @param nextOffset where it reads on
-    private record Passed(long nextOffset, int sizeBytes, ReadBounds bounds) {}
+    private record Delivery(long nextOffset, int sizeBytes, ReadBounds bounds) {}
 
     /// The reader's stream.
-    private final class Reader implements ForwardedFetches.Host {
+    private final class Reader implements FetchForwarder.StreamCallbacks {
 
-        final SerialTurns turns = new SerialTurns(Runnable::run);
-        final LinkedBlockingQueue<Passed> passed = new LinkedBlockingQueue<>();
+        final SerialExecutor turns = new SerialExecutor(Runnable::run);
+        final LinkedBlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
         final LinkedBlockingQueue<ApiError> ended = new LinkedBlockingQueue<>();
         volatile long credit = 1_000_000;
 
         @Override
-        public void turn(Runnable event) {
+        public void execute(Runnable event) {
             turns.run(
                     () -> {
                         event.run();
@@ -195,19 +195,20 @@ class ForwardedFetchTest {
         }
 
         @Override
-        public void serveHere(FetchSubscription subscription, Partition replica) {
+        public void serveLocally(FetchSubscription subscription, Partition replica) {
             throw new AssertionError("no replica is here");
         }
 
         @Override
-        public void began(FetchSubscription subscription, ReadBounds bounds) {
-            passed.add(new Passed(subscription.nextOffset(), 0, bounds));
+        public void onStarted(FetchSubscription subscription, ReadBounds bounds) {
+            deliveries.add(new Delivery(subscription.nextOffset(), 0, bounds));
         }
 
         @Override
-        public void pushed(FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
+        public void onBatches(
+                FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
             credit -= batches.remaining();
-            passed.add(new Passed(subscription.nextOffset(), batches.remaining(), bounds));
+            deliveries.add(new Delivery(subscription.nextOffset(), batches.remaining(), bounds));
         }
 
         @Override
@@ -226,13 +227,15 @@ class ForwardedFetchTest {
         peers.put(1, one.channel);
         peers.put(2, two.channel);
         var forwarding =
-                new Forwarding(
+                new ForwardingResources(
                         SELF,
                         _ -> leadership,
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
                         timers,
                         budget);
-        fetches = new ForwardedFetches(forwarding, new NoPartitions(), Principal.ANONYMOUS, reader);
+        fetches =
+                new FetchForwarder(
+                        forwarding, new EmptyPartitionRegistry(), Principal.ANONYMOUS, reader);
     }
 
     @AfterEach
@@ -247,17 +250,17 @@ class ForwardedFetchTest {
         var subscription =
                 new FetchSubscription(
                         5,
-                        new FetchSubscription.Place("t", partition),
-                        new ReadStart.Found(new OffsetQuestion.Earliest()),
+                        new FetchSubscription.Target("t", partition),
+                        new ReadStart.Lookup(new OffsetQuery.Earliest()),
                         new FetchSubscription.Source("", false),
                         OptionalInt.empty(),
                         1_000_000);
-        reader.turn(() -> fetches.place(subscription));
+        reader.execute(() -> fetches.route(subscription));
         return subscription;
     }
 
-    private Passed nextPassed() throws InterruptedException {
-        var next = reader.passed.poll(PATIENCE_S, TimeUnit.SECONDS);
+    private Delivery nextDelivery() throws InterruptedException {
+        var next = reader.deliveries.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertThat(next).as("something passed on").isNotNull();
         return next;
     }
@@ -267,82 +270,82 @@ class ForwardedFetchTest {
     }
 
     @Test
-    void goesOnAtItsPositionWithTheNextLeaderAndTheReaderSeesOneFirstAnswer() throws Exception {
+    void resumesAtPositionOnNewLeaderWithoutSecondInitialResponse() throws Exception {
         subscribe();
         var first = one.nextSubscribe();
         assertThat(first.getStart().getEarliest()).isTrue();
         one.begin(first, 3);
         one.push(first, 3, 4);
-        assertThat(nextPassed().nextOffset()).isEqualTo(3);
-        nextPassed();
+        assertThat(nextDelivery().nextOffset()).isEqualTo(3);
+        nextDelivery();
 
-        one.refuse(first, notLeader(5));
-        leadership = new Leadership.Led(2, 5);
+        one.reject(first, notLeader(5));
+        leadership = new Leadership.Leader(2, 5);
 
         var second = two.nextSubscribe();
         assertThat(second.getStart().getOffset()).isEqualTo(4);
         assertThat(second.getLeaderEpoch()).isEqualTo(4);
         two.begin(second, 4);
         two.push(second, 4, 5);
-        assertThat(nextPassed().bounds().leaderEpoch()).isEqualTo(5);
-        assertThat(reader.passed).isEmpty();
+        assertThat(nextDelivery().bounds().leaderEpoch()).isEqualTo(5);
+        assertThat(reader.deliveries).isEmpty();
         assertThat(reader.ended).isEmpty();
     }
 
     @Test
-    void goesOnAfterTheConnectionBroke() throws Exception {
+    void resumesAfterConnectionFailure() throws Exception {
         subscribe();
         var first = one.nextSubscribe();
         one.begin(first, 0);
         one.push(first, 0, 0);
-        nextPassed();
-        nextPassed();
+        nextDelivery();
+        nextDelivery();
 
         one.out.onError(Status.UNAVAILABLE.asRuntimeException());
-        leadership = new Leadership.Led(2, 1);
+        leadership = new Leadership.Leader(2, 1);
 
         assertThat(two.nextSubscribe().getStart().getOffset()).isEqualTo(1);
     }
 
     @Test
-    void aLeaderThatHangsIsLeftForANewerOne() throws Exception {
+    void abandonsHungLeaderForNewerOne() throws Exception {
         subscribe();
         one.begin(one.nextSubscribe(), 7);
-        nextPassed();
+        nextDelivery();
 
-        leadership = new Leadership.Led(2, 1);
+        leadership = new Leadership.Leader(2, 1);
 
         assertThat(two.nextSubscribe().getStart().getOffset()).isEqualTo(7);
     }
 
     @Test
-    void whatAnOldLeaderStillSaysIsDropped() throws Exception {
+    void dropsResponsesFromOldLeader() throws Exception {
         subscribe();
         var first = one.nextSubscribe();
         one.begin(first, 0);
-        nextPassed();
-        leadership = new Leadership.Led(2, 1);
+        nextDelivery();
+        leadership = new Leadership.Leader(2, 1);
         var second = two.nextSubscribe();
 
         one.push(first, 0, 0);
         two.begin(second, 0);
         two.push(second, 0, 1);
 
-        assertThat(nextPassed().bounds().leaderEpoch()).isEqualTo(1);
+        assertThat(nextDelivery().bounds().leaderEpoch()).isEqualTo(1);
     }
 
     @Test
-    void waitsForALeader() {
-        leadership = new Leadership.Nobody(0);
+    void waitsForLeader() {
+        leadership = new Leadership.NoLeader(0);
         subscribe();
 
-        leadership = new Leadership.Led(2, 1);
+        leadership = new Leadership.Leader(2, 1);
 
         assertThat(two.nextSubscribe().getStart().getEarliest()).isTrue();
     }
 
     @Test
-    void theLeaderIsGivenNoMoreThanTheReaderGave() {
+    void grantsLeaderNoMoreCreditThanReaderGranted() {
         reader.credit = 10;
         subscribe();
         one.nextSubscribe();
@@ -351,47 +354,47 @@ class ForwardedFetchTest {
     }
 
     @Test
-    void whatTheReaderDoesNotTakeIsHeldAndTheNextIsNotAskedFor() throws Exception {
+    void buffersBatchesUntilReaderHasCredit() throws Exception {
         subscribe();
         var first = one.nextSubscribe();
         one.begin(first, 0);
-        nextPassed();
+        nextDelivery();
         reader.credit = 0;
 
         one.push(first, 0, 0);
         one.push(first, 1, 0);
-        reader.turn(() -> {});
-        assertThat(reader.passed).isEmpty();
+        reader.execute(() -> {});
+        assertThat(reader.deliveries).isEmpty();
         assertThat(budget.usedBytes()).isPositive();
 
         // The first goes even above the credit; the second waits for more.
-        reader.turn(() -> reader.credit = 1);
-        nextPassed();
-        assertThat(reader.passed).isEmpty();
-        reader.turn(() -> reader.credit = 1);
-        nextPassed();
-        reader.turn(() -> {});
+        reader.execute(() -> reader.credit = 1);
+        nextDelivery();
+        assertThat(reader.deliveries).isEmpty();
+        reader.execute(() -> reader.credit = 1);
+        nextDelivery();
+        reader.execute(() -> {});
         assertThat(budget.usedBytes()).isZero();
     }
 
     @Test
-    void anErrorOfTheRequestItselfEndsTheSubscription() throws Exception {
+    void nonRetriableErrorEndsSubscription() throws Exception {
         subscribe();
         var first = one.nextSubscribe();
 
-        one.refuse(first, ApiError.of(ErrorReason.OFFSET_OUT_OF_RANGE, "no").with("log_start", 5));
+        one.reject(first, ApiError.of(ErrorReason.OFFSET_OUT_OF_RANGE, "no").with("log_start", 5));
 
-        var error = reader.ended.poll(PATIENCE_S, TimeUnit.SECONDS);
+        var error = reader.ended.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertThat(error.reason()).isEqualTo(ErrorReason.OFFSET_OUT_OF_RANGE);
         assertThat(error.metadata()).containsEntry("log_start", "5");
     }
 
     @Test
-    void whoLeavesIsUnsubscribedAtTheLeader() {
+    void removingSubscriptionUnsubscribesAtLeader() {
         var subscription = subscribe();
         var first = one.nextSubscribe();
 
-        reader.turn(
+        reader.execute(
                 () -> {
                     subscription.end();
                     fetches.remove(subscription);

@@ -7,42 +7,42 @@ import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
-import dev.weir.broker.FrozenMetadata;
-import dev.weir.broker.NoPartitions;
+import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.FrozenMetadataSource;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupAdmin;
-import dev.weir.broker.group.GroupCoordinators;
-import dev.weir.broker.group.GroupRoutes;
-import dev.weir.broker.group.GroupTopic;
-import dev.weir.broker.group.core.GroupMemory;
+import dev.weir.broker.group.GroupAdminService;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.group.GroupRouter;
+import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.GroupSettings;
-import dev.weir.broker.grpc.CallGuard;
+import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.FetchContext;
-import dev.weir.broker.grpc.UnaryCalls;
-import dev.weir.broker.grpc.group.GroupService;
-import dev.weir.broker.grpc.group.NodeGroups;
-import dev.weir.broker.grpc.produce.TopicNews;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.group.GroupGrpcHandler;
+import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
+import dev.weir.broker.grpc.produce.PartitionCountNotifier;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeState;
-import dev.weir.broker.limits.OpenStreams;
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.net.ErrorMapping;
-import dev.weir.broker.net.ForwardHeaders;
-import dev.weir.broker.routing.Forwarding;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.routing.core.Leadership;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.common.DeletionBoundary;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.turns.StreamTimers;
 
 import io.grpc.BindableService;
 import io.grpc.Channel;
@@ -73,36 +73,36 @@ import java.util.concurrent.TimeUnit;
 class ForwardedJoinTest {
 
     private static final int SELF = 9;
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
-    private final StreamTimers timers = new StreamTimers();
+    private final StreamTimer timers = new StreamTimer();
     private final Coordinator one = new Coordinator();
     private final Coordinator two = new Coordinator();
-    private final Wire toOne = new Wire(one);
-    private final Wire toTwo = new Wire(two);
-    private final Semaphore looks = new Semaphore(0);
-    private volatile Leadership leadership = new Leadership.Led(1, 4);
-    private GroupCoordinators groups;
-    private GroupService service;
-    private Wire self;
+    private final InProcessEndpoint toOne = new InProcessEndpoint(one);
+    private final InProcessEndpoint toTwo = new InProcessEndpoint(two);
+    private final Semaphore leadershipLookups = new Semaphore(0);
+    private volatile Leadership leadership = new Leadership.Leader(1, 4);
+    private GroupCoordinator groups;
+    private GroupGrpcHandler service;
+    private InProcessEndpoint self;
 
     /// A node that members are forwarded to.
     private static final class Coordinator extends GroupServiceGrpc.GroupServiceImplBase {
 
-        final LinkedBlockingQueue<StreamObserver<JoinResponse>> asked = new LinkedBlockingQueue<>();
-        final CountDownLatch left = new CountDownLatch(1);
+        final LinkedBlockingQueue<StreamObserver<JoinResponse>> joins = new LinkedBlockingQueue<>();
+        final CountDownLatch canceled = new CountDownLatch(1);
 
         @Override
-        public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> answers) {
+        public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> responses) {
             return new StreamObserver<>() {
                 @Override
                 public void onNext(JoinRequest request) {
-                    asked.add(answers);
+                    joins.add(responses);
                 }
 
                 @Override
                 public void onError(Throwable cancelled) {
-                    left.countDown();
+                    canceled.countDown();
                 }
 
                 @Override
@@ -110,31 +110,31 @@ class ForwardedJoinTest {
             };
         }
 
-        StreamObserver<JoinResponse> nextAsked() throws InterruptedException {
-            var answers = asked.poll(PATIENCE_S, TimeUnit.SECONDS);
-            assertThat(answers).as("a member was forwarded").isNotNull();
-            return answers;
+        StreamObserver<JoinResponse> nextJoin() throws InterruptedException {
+            var responses = joins.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            assertThat(responses).as("a member was forwarded").isNotNull();
+            return responses;
         }
     }
 
-    private static final class Wire {
+    private static final class InProcessEndpoint {
 
         final Server server;
         final ManagedChannel channel;
 
-        Wire(BindableService service) {
+        InProcessEndpoint(BindableService service) {
             this(service, false);
         }
 
         /// @param isInternal whether it is a listener for nodes
-        Wire(BindableService service, boolean isInternal) {
+        InProcessEndpoint(BindableService service, boolean isInternal) {
             var name = "join-" + UUID.randomUUID();
-            var state = new NodeState();
-            state.advance(NodeState.Stage.READY);
+            var state = new NodeReadiness();
+            state.advance(NodeReadiness.Stage.READY);
             try {
                 server =
                         InProcessServerBuilder.forName(name)
-                                .intercept(new CallGuard(state, isInternal))
+                                .intercept(new CallerInterceptor(state, isInternal))
                                 .addService(service)
                                 .build()
                                 .start();
@@ -152,23 +152,23 @@ class ForwardedJoinTest {
 
     @BeforeEach
     void start() {
-        var source = new FrozenMetadata(image());
-        var partitions = new NoPartitions();
+        var source = new FrozenMetadataSource(image());
+        var partitions = new EmptyPartitionRegistry();
         groups =
-                new GroupCoordinators(
+                new GroupCoordinator(
                         SELF,
                         source,
                         partitions,
                         new GroupSettings(1, 1, 1, 1),
-                        new GroupMemory(1 << 20),
+                        new GroupMemoryBudget(1 << 20),
                         () -> true);
-        var access = new Access(Authorizer.ALLOW_ALL);
+        var access = new AccessControl(Authorizer.ALLOW_ALL);
         Map<Integer, Channel> peers = Map.of(1, toOne.channel, 2, toTwo.channel);
         var forwarding =
-                new Forwarding(
+                new ForwardingResources(
                         SELF,
                         _ -> {
-                            looks.release();
+                            leadershipLookups.release();
                             return leadership;
                         },
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
@@ -177,7 +177,7 @@ class ForwardedJoinTest {
         var context =
                 new FetchContext(
                         new PartitionRouter(SELF, source::image, partitions, access),
-                        new TopicNews(source::image, Runnable::run),
+                        new PartitionCountNotifier(source::image, Runnable::run),
                         forwarding,
                         new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
                         forwarding.fetchMemory(),
@@ -185,17 +185,19 @@ class ForwardedJoinTest {
                         Runnable::run,
                         timers,
                         RequestMeters.NONE,
-                        new OpenStreams());
-        var routes = new GroupRoutes(groups, source, forwarding, access);
+                        new OpenStreamRegistry());
+        var routes = new GroupRouter(groups, source, forwarding, access);
         service =
-                new GroupService(
+                new GroupGrpcHandler(
                         routes,
-                        new GroupAdmin(
-                                routes, context.router(), new NodeGroups(forwarding.peers())),
+                        new GroupAdminService(
+                                routes,
+                                context.router(),
+                                new GrpcRemoteGroupClient(forwarding.peers())),
                         context,
-                        new UnaryCalls("group", Runnable::run, RequestMeters.NONE),
+                        new UnaryCallExecutor("group", Runnable::run, RequestMeters.NONE),
                         null);
-        self = new Wire(service);
+        self = new InProcessEndpoint(service);
     }
 
     @AfterEach
@@ -224,7 +226,7 @@ class ForwardedJoinTest {
                 List.of(
                         new TopicCreated(new UUID(1, 1), "t"),
                         new PartitionCreated(new UUID(1, 1), 0, state),
-                        new TopicCreated(new UUID(1, 2), GroupTopic.NAME),
+                        new TopicCreated(new UUID(1, 2), OffsetsTopic.NAME),
                         new PartitionCreated(new UUID(1, 2), 0, state)));
     }
 
@@ -235,46 +237,46 @@ class ForwardedJoinTest {
     }
 
     @Test
-    void aCoordinatorOfThePastIsAskedOnceAndNotUntilTheImageNamesTheNextOne() throws Exception {
-        var member = new TestMember(self.channel, TestMember.of("g", "t").build());
-        var refusal = ApiError.of(ErrorReason.NOT_COORDINATOR, "not here").with("epoch", 6);
-        one.nextAsked().onError(ErrorMapping.toException(refusal));
+    void doesNotRetryStaleCoordinatorUntilImageNamesNewOne() throws Exception {
+        var member = new TestGroupMember(self.channel, TestGroupMember.of("g", "t").build());
+        var rejection = ApiError.of(ErrorReason.NOT_COORDINATOR, "not here").with("epoch", 6);
+        one.nextJoin().onError(ApiErrorMapper.toException(rejection));
 
         // The image stays behind for a while.
-        looks.drainPermits();
-        assertThat(looks.tryAcquire(20, PATIENCE_S, TimeUnit.SECONDS)).isTrue();
-        assertThat(one.asked).isEmpty();
+        leadershipLookups.drainPermits();
+        assertThat(leadershipLookups.tryAcquire(20, TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+        assertThat(one.joins).isEmpty();
 
-        leadership = new Leadership.Led(2, 6);
-        two.nextAsked().onNext(assigned());
+        leadership = new Leadership.Leader(2, 6);
+        two.nextJoin().onNext(assigned());
         assertThat(member.awaitPartitions(0).getMemberId()).isEqualTo("m");
     }
 
     @Test
-    void aCoordinatorThatHangsIsLeftForItsSuccessor() throws Exception {
-        var member = new TestMember(self.channel, TestMember.of("g", "t").build());
-        one.nextAsked();
+    void abandonsHungCoordinatorForSuccessor() throws Exception {
+        var member = new TestGroupMember(self.channel, TestGroupMember.of("g", "t").build());
+        one.nextJoin();
 
-        leadership = new Leadership.Led(2, 5);
+        leadership = new Leadership.Leader(2, 5);
 
-        two.nextAsked().onNext(assigned());
+        two.nextJoin().onNext(assigned());
         assertThat(member.awaitPartitions(0).getMemberId()).isEqualTo("m");
-        assertThat(one.left.await(PATIENCE_S, TimeUnit.SECONDS)).isTrue();
+        assertThat(one.canceled.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
-    void aNodeThatDoesNotCoordinateNamesTheNewestEpochThatItKnows() {
-        var internal = new Wire(service, true);
+    void nonCoordinatorReportsLatestKnownEpoch() {
+        var internal = new InProcessEndpoint(service, true);
         try {
             var forwarded =
                     ClientInterceptors.intercept(
-                            internal.channel, ForwardHeaders.marking(Principal.ANONYMOUS));
-            var member = new TestMember(forwarded, TestMember.of("g", "t").build());
+                            internal.channel, ForwardingHeaders.interceptor(Principal.ANONYMOUS));
+            var member = new TestGroupMember(forwarded, TestGroupMember.of("g", "t").build());
 
-            var refusal = member.awaitRefusal();
+            var rejection = member.awaitRejection();
 
-            assertThat(refusal.reason()).isEqualTo(ErrorReason.NOT_COORDINATOR);
-            assertThat(refusal.metadata()).containsEntry("epoch", "4");
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.NOT_COORDINATOR);
+            assertThat(rejection.metadata()).containsEntry("epoch", "4");
         } finally {
             internal.close();
         }

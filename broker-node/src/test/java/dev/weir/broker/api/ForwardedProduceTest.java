@@ -3,27 +3,28 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.NoPartitions;
+import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.FetchMemory;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.net.ForwardHeaders;
+import dev.weir.broker.net.ForwardingHeaders;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.produce.BatchListener;
-import dev.weir.broker.produce.NodeLeaders;
-import dev.weir.broker.produce.Sender;
-import dev.weir.broker.produce.Senders;
-import dev.weir.broker.routing.Forwarding;
+import dev.weir.broker.produce.NodeLeaderLocator;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.routing.core.Leadership;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -32,8 +33,7 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Receipt;
-import dev.weir.turns.StreamTimers;
+import dev.weir.replica.core.ProduceReceipt;
 
 import io.grpc.Channel;
 
@@ -58,38 +58,38 @@ import java.util.concurrent.atomic.AtomicInteger;
 class ForwardedProduceTest {
 
     private static final int SELF = 9;
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
     private final TopicIdPartition partition = new TopicIdPartition(UUID.randomUUID(), 0);
-    private final FakeLeader one = new FakeLeader();
-    private final FakeLeader two = new FakeLeader();
+    private final FakeProduceLeader one = new FakeProduceLeader();
+    private final FakeProduceLeader two = new FakeProduceLeader();
     private final Map<Integer, Channel> peers = new HashMap<>();
-    private final StreamTimers timers = new StreamTimers();
-    private volatile Leadership leadership = new Leadership.Led(1, 0);
-    private Sender sender;
+    private final StreamTimer timers = new StreamTimer();
+    private volatile Leadership leadership = new Leadership.Leader(1, 0);
+    private ProduceSession session;
 
     /// What the sender hears of one batch.
-    private static final class Heard implements BatchListener {
-        final CompletableFuture<Receipt> receipt = new CompletableFuture<>();
+    private static final class RecordingListener implements BatchListener {
+        final CompletableFuture<ProduceReceipt> receipt = new CompletableFuture<>();
         final CompletableFuture<ApiError> error = new CompletableFuture<>();
         final AtomicInteger released = new AtomicInteger();
 
         @Override
-        public void bytesReleased() {
+        public void onBytesReleased() {
             released.incrementAndGet();
         }
 
         @Override
-        public void stored(Receipt given) {
-            receipt.complete(given);
+        public void onStored(ProduceReceipt result) {
+            receipt.complete(result);
         }
 
         @Override
-        public void refused(ApiError given) {
-            error.complete(given);
+        public void onRejected(ApiError result) {
+            error.complete(result);
         }
 
-        Receipt awaitReceipt() {
+        ProduceReceipt awaitReceipt() {
             return await(receipt);
         }
 
@@ -97,7 +97,7 @@ class ForwardedProduceTest {
             return await(error).reason();
         }
 
-        boolean isAnswered() {
+        boolean isCompleted() {
             return receipt.isDone() || error.isDone();
         }
     }
@@ -106,30 +106,31 @@ class ForwardedProduceTest {
     void connect() {
         peers.put(1, one.channel());
         peers.put(2, two.channel());
-        sender = sender(Caller.NO_DEADLINE);
+        session = session(RequestContext.NO_DEADLINE);
     }
 
     @AfterEach
     void close() {
-        sender.close();
+        session.close();
         timers.close();
         one.close();
         two.close();
     }
 
-    private Sender sender(long deadlineMs) {
+    private ProduceSession session(long deadlineMs) {
         var forwarding =
-                new Forwarding(
+                new ForwardingResources(
                         SELF,
                         _ -> leadership,
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
                         timers,
                         new FetchMemory(1 << 20));
-        var access = new Access(Authorizer.ALLOW_ALL);
+        var access = new AccessControl(Authorizer.ALLOW_ALL);
         var router =
-                new PartitionRouter(SELF, () -> ClusterImage.EMPTY, new NoPartitions(), access);
-        return new Senders(router, new NodeLeaders(forwarding), RequestMeters.NONE)
-                .of(TestCallers.client("anna", deadlineMs));
+                new PartitionRouter(
+                        SELF, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
+        return new ProduceService(router, new NodeLeaderLocator(forwarding), RequestMeters.NONE)
+                .openSession(TestCallers.client("anna", deadlineMs));
     }
 
     /// As the sender's request found it: led elsewhere.
@@ -156,20 +157,20 @@ class ForwardedProduceTest {
                 .orElseThrow();
     }
 
-    private Heard send(ByteBuffer batch) {
+    private RecordingListener send(ByteBuffer batch) {
         return send(batch, 30_000);
     }
 
-    private Heard send(ByteBuffer batch, long timeoutMs) {
-        var heard = new Heard();
-        long deadlineMs = StreamTimers.nowMs() + timeoutMs;
-        var terms = new Sender.Terms(Acks.ALL, OptionalInt.empty(), deadlineMs);
-        sender.append(topic(), partition.partition(), batch, terms, heard);
-        return heard;
+    private RecordingListener send(ByteBuffer batch, long timeoutMs) {
+        var listener = new RecordingListener();
+        long deadlineMs = StreamTimer.nowMs() + timeoutMs;
+        var terms = new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs);
+        session.append(topic(), partition.partition(), batch, terms, listener);
+        return listener;
     }
 
-    private Heard sendSequenced(int sequence) {
-        return send(ApiClient.sequenced(7, 0, sequence, "v" + sequence));
+    private RecordingListener sendSequenced(int sequence) {
+        return send(TestApiClient.sequenced(7, 0, sequence, "v" + sequence));
     }
 
     static String value(RecordBatch batch) {
@@ -179,7 +180,7 @@ class ForwardedProduceTest {
 
     private static <T> T await(CompletableFuture<T> future) {
         try {
-            return future.get(PATIENCE_S, TimeUnit.SECONDS);
+            return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
@@ -190,24 +191,24 @@ class ForwardedProduceTest {
     }
 
     @Test
-    void aRequestCarriesTheTopicsIdTheLeadersEpochThePrincipalAndTheMark() {
-        var heard = sendSequenced(0);
+    void requestCarriesTopicIdEpochPrincipalAndForwardedHeader() {
+        var listener = sendSequenced(0);
 
-        var came = one.next();
-        came.store();
+        var received = one.next();
+        received.store();
 
-        assertThat(came.request().getTopic().getId())
+        assertThat(received.request().getTopic().getId())
                 .isEqualTo(TopicRefs.bytes(partition.topicId()));
-        assertThat(came.request().getLeaderEpoch()).isZero();
-        assertThat(ForwardHeaders.principal(one.headers)).isEqualTo(new Principal("anna"));
-        assertThat(heard.awaitReceipt().baseOffset()).isZero();
-        assertThat(heard.released).hasValue(1);
+        assertThat(received.request().getLeaderEpoch()).isZero();
+        assertThat(ForwardingHeaders.principal(one.headers)).isEqualTo(new Principal("anna"));
+        assertThat(listener.awaitReceipt().baseOffset()).isZero();
+        assertThat(listener.released).hasValue(1);
     }
 
     @Test
-    void theCallersDeadlineGoesWithIt() {
-        sender.close();
-        sender = sender(StreamTimers.nowMs() + 1_000 * PATIENCE_S);
+    void propagatesCallerDeadline() {
+        session.close();
+        session = session(StreamTimer.nowMs() + 1_000 * TIMEOUT_SECONDS);
 
         sendSequenced(0);
         one.next();
@@ -216,89 +217,89 @@ class ForwardedProduceTest {
     }
 
     @Test
-    void theFirstBatchToALeaderGoesAlone() {
+    void sendsOnlyOneBatchUntilLeaderConfirms() {
         var first = sendSequenced(0);
         sendSequenced(1);
 
-        var came = one.next();
+        var received = one.next();
         assertThat(one.waiting()).isZero();
-        came.store();
+        received.store();
 
         first.awaitReceipt();
         assertThat(one.next().value()).isEqualTo("v1");
     }
 
     @Test
-    void keepsItsOrderThroughARefusalAndAnotherLeader() {
-        sendSequenced(0).isAnswered();
+    void preservesOrderAcrossRejectionAndLeaderChange() {
+        sendSequenced(0).isCompleted();
         one.next().store();
-        var heard = new Heard[5];
-        for (int i = 1; i < heard.length; i++) {
-            heard[i] = sendSequenced(i);
+        var listener = new RecordingListener[5];
+        for (int i = 1; i < listener.length; i++) {
+            listener[i] = sendSequenced(i);
         }
-        var refused = one.next();
-        var later = new FakeLeader.Came[] {one.next(), one.next(), one.next()};
-        leadership = new Leadership.Led(2, 1);
+        var rejected = one.next();
+        var later = new FakeProduceLeader.ReceivedRequest[] {one.next(), one.next(), one.next()};
+        leadership = new Leadership.Leader(2, 1);
 
         // The first comes back while the others are still on their way.
-        refused.refuse(notLeader(1));
-        heard[0] = sendSequenced(5);
+        rejected.reject(notLeader(1));
+        listener[0] = sendSequenced(5);
         assertThat(two.waiting()).isZero();
         for (var each : later) {
-            each.refuse(notLeader(1));
+            each.reject(notLeader(1));
         }
 
         for (int i = 1; i <= 5; i++) {
-            var came = two.next();
-            assertThat(came.request().getLeaderEpoch()).isEqualTo(1);
-            came.store();
+            var received = two.next();
+            assertThat(received.request().getLeaderEpoch()).isEqualTo(1);
+            received.store();
         }
         assertThat(two.stored()).containsExactly("v1", "v2", "v3", "v4", "v5");
-        for (var each : heard) {
+        for (var each : listener) {
             each.awaitReceipt();
             assertThat(each.released).hasValue(1);
         }
     }
 
     @Test
-    void aLeaderThatDoesNotKnowYetThatItLeadsIsAskedAgain() {
-        leadership = new Leadership.Led(1, 4);
-        var heard = sendSequenced(0);
+    void retriesLeaderThatHasNotLearnedItsEpoch() {
+        leadership = new Leadership.Leader(1, 4);
+        var listener = sendSequenced(0);
 
-        one.next().refuse(notLeader(3));
+        one.next().reject(notLeader(3));
         one.next().store();
 
-        heard.awaitReceipt();
+        listener.awaitReceipt();
     }
 
     @Test
-    void waitsForAnImageAsNewAsTheRefusal() {
-        var heard = sendSequenced(0);
+    void waitsForImageWithEpochOfRejection() {
+        var listener = sendSequenced(0);
 
-        one.next().refuse(notLeader(2));
-        leadership = new Leadership.Led(2, 1);
+        one.next().reject(notLeader(2));
+        leadership = new Leadership.Leader(2, 1);
         var stale = sendSequenced(1);
-        leadership = new Leadership.Led(1, 2);
+        leadership = new Leadership.Leader(1, 2);
 
         one.next().store();
-        heard.awaitReceipt();
+        listener.awaitReceipt();
         one.next().store();
         stale.awaitReceipt();
         assertThat(two.waiting()).isZero();
     }
 
     @Test
-    void aGapThatARefusedBatchLeftIsNoNews() {
+    void retriesSequenceGapCausedByRejectedBatch() {
         sendSequenced(0);
         one.next().store();
         var first = sendSequenced(1);
         var second = sendSequenced(2);
-        var refused = one.next();
+        var rejected = one.next();
         var gapped = one.next();
 
-        refused.refuse(notLeader(1));
-        gapped.refuse(ApiError.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, "a gap"));
-        leadership = new Leadership.Led(2, 1);
+        rejected.reject(notLeader(1));
+        gapped.reject(ApiError.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, "a gap"));
+        leadership = new Leadership.Leader(2, 1);
 
         two.next().store();
         two.next().store();
@@ -307,27 +308,27 @@ class ForwardedProduceTest {
     }
 
     @Test
-    void aGapOfTheSendersOwnIsHisToHear() {
-        var heard = sendSequenced(3);
+    void reportsSequenceGapCausedByProducer() {
+        var listener = sendSequenced(3);
 
-        one.next().refuse(ApiError.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, "a gap"));
+        one.next().reject(ApiError.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, "a gap"));
 
-        assertThat(heard.awaitReason()).isEqualTo(ErrorReason.OUT_OF_ORDER_SEQUENCE);
-        assertThat(heard.released).hasValue(1);
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.OUT_OF_ORDER_SEQUENCE);
+        assertThat(listener.released).hasValue(1);
     }
 
     @Test
-    void whatHasNoSequenceIsNeverSentTwice() {
-        var cut = send(ApiClient.batch("once"));
-        one.next().cut();
-        assertThat(cut.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+    void neverResendsUnsequencedBatchWithUnknownOutcome() {
+        var interrupted = send(TestApiClient.batch("once"));
+        one.next().breakStream();
+        assertThat(interrupted.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
 
-        var unknown = send(ApiClient.batch("once too"));
-        one.next().refuse(ApiError.of(ErrorReason.OUTCOME_UNKNOWN, "leadership ended"));
+        var unknown = send(TestApiClient.batch("once too"));
+        one.next().reject(ApiError.of(ErrorReason.OUTCOME_UNKNOWN, "leadership ended"));
         assertThat(unknown.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
 
-        leadership = new Leadership.Led(2, 1);
-        var next = send(ApiClient.batch("next"));
+        leadership = new Leadership.Leader(2, 1);
+        var next = send(TestApiClient.batch("next"));
         two.next().store();
         next.awaitReceipt();
         assertThat(two.stored()).containsExactly("next");
@@ -335,25 +336,25 @@ class ForwardedProduceTest {
     }
 
     @Test
-    void whatHasNoSequenceIsSentAgainWhenItIsKnownNotToBeStored() {
-        var heard = send(ApiClient.batch("once"));
-        one.next().refuse(notLeader(1));
-        leadership = new Leadership.Led(2, 1);
+    void resendsUnsequencedBatchKnownNotToBeStored() {
+        var listener = send(TestApiClient.batch("once"));
+        one.next().reject(notLeader(1));
+        leadership = new Leadership.Leader(2, 1);
 
         two.next().store();
 
-        heard.awaitReceipt();
+        listener.awaitReceipt();
     }
 
     @Test
-    void whatHasASequenceGoesAgainAfterItsConnectionBroke() {
+    void resendsSequencedBatchesAfterConnectionFailure() {
         sendSequenced(0);
         one.next().store();
         var first = sendSequenced(1);
         var second = sendSequenced(2);
         one.next();
-        one.next().cut();
-        leadership = new Leadership.Led(2, 1);
+        one.next().breakStream();
+        leadership = new Leadership.Leader(2, 1);
 
         two.next().store();
         two.next().store();
@@ -364,122 +365,122 @@ class ForwardedProduceTest {
     }
 
     @Test
-    void whatNeverLeftGoesToTheNextLeader() {
+    void sendsUnsentBatchToNextLeader() {
         one.close();
-        var heard = send(ApiClient.batch("once"));
-        leadership = new Leadership.Led(2, 1);
+        var listener = send(TestApiClient.batch("once"));
+        leadership = new Leadership.Leader(2, 1);
 
         two.next().store();
 
-        heard.awaitReceipt();
+        listener.awaitReceipt();
     }
 
     @Test
-    void waitsForALeader() {
-        leadership = new Leadership.Nobody(1);
-        var heard = sendSequenced(0);
-        assertThat(heard.isAnswered()).isFalse();
+    void waitsForLeader() {
+        leadership = new Leadership.NoLeader(1);
+        var listener = sendSequenced(0);
+        assertThat(listener.isCompleted()).isFalse();
 
-        leadership = new Leadership.Led(2, 2);
+        leadership = new Leadership.Leader(2, 2);
 
         two.next().store();
-        heard.awaitReceipt();
+        listener.awaitReceipt();
     }
 
     @Test
-    void saysThatNobodyLeadsWhenTheTimeIsOver() {
-        leadership = new Leadership.Nobody(1);
+    void failsWithNoLeaderAfterTimeout() {
+        leadership = new Leadership.NoLeader(1);
 
-        var heard = send(ApiClient.batch("v"), 50);
+        var listener = send(TestApiClient.batch("v"), 50);
 
-        assertThat(heard.awaitReason()).isEqualTo(ErrorReason.NO_LEADER);
-        assertThat(heard.released).hasValue(1);
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.NO_LEADER);
+        assertThat(listener.released).hasValue(1);
     }
 
     @Test
-    void doesNotSayThatNothingWasStoredWhereItMayBe() {
-        var heard = send(ApiClient.sequenced(7, 0, 0, "v"), 200);
-        one.next().cut();
-        leadership = new Leadership.Nobody(1);
+    void reportsUnknownOutcomeIfBatchMayBeStored() {
+        var listener = send(TestApiClient.sequenced(7, 0, 0, "v"), 200);
+        one.next().breakStream();
+        leadership = new Leadership.NoLeader(1);
 
-        assertThat(heard.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
     }
 
     @Test
-    void aLeaderThatHangsIsLeftForANewerOne() {
-        var heard = sendSequenced(0);
+    void abandonsHungLeaderForNewerOne() {
+        var listener = sendSequenced(0);
         one.next();
 
-        leadership = new Leadership.Led(2, 1);
+        leadership = new Leadership.Leader(2, 1);
 
         two.next().store();
-        heard.awaitReceipt();
+        listener.awaitReceipt();
     }
 
     @Test
-    void aTopicThatIsGoneEndsTheWait() {
-        leadership = new Leadership.Nobody(0);
-        var heard = sendSequenced(0);
+    void topicDeletionFailsWaitingBatch() {
+        leadership = new Leadership.NoLeader(0);
+        var listener = sendSequenced(0);
 
-        leadership = new Leadership.Gone();
+        leadership = new Leadership.Deleted();
 
-        assertThat(heard.awaitReason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
     @Test
-    void anErrorOfTheRequestItselfIsPassedOnAsItIs() {
-        var heard = sendSequenced(0);
+    void passesNonRetriableErrorThrough() {
+        var listener = sendSequenced(0);
 
         one.next()
-                .refuse(
+                .reject(
                         ApiError.of(ErrorReason.NOT_ENOUGH_REPLICAS, "one of two")
                                 .with("isr", 1)
                                 .with("min_insync_replicas", 2));
 
-        var error = await(heard.error);
+        var error = await(listener.error);
         assertThat(error.reason()).isEqualTo(ErrorReason.NOT_ENOUGH_REPLICAS);
         assertThat(error.metadata()).containsEntry("min_insync_replicas", "2");
         assertThat(error.retryDelay()).isEqualTo(ApiError.DEFAULT_RETRY_DELAY);
     }
 
     @Test
-    void aSenderThatLeavesLeavesNothingBehind() {
-        leadership = new Leadership.Nobody(0);
-        var heard = sendSequenced(0);
+    void closeReleasesWaitingBatches() {
+        leadership = new Leadership.NoLeader(0);
+        var listener = sendSequenced(0);
 
-        sender.close();
+        session.close();
 
-        assertThat(heard.released).hasValue(1);
+        assertThat(listener.released).hasValue(1);
     }
 
     @Test
-    void aSenderWithAllItsAnswersEndsItsStreamWithoutAReset() {
-        var heard = sendSequenced(0);
+    void closeWithoutPendingBatchesCompletesStream() {
+        var listener = sendSequenced(0);
         one.next().store();
-        heard.awaitReceipt();
+        listener.awaitReceipt();
 
-        sender.close();
+        session.close();
 
         assertThat(one.awaitEnd()).isEqualTo("completed");
     }
 
     @Test
-    void aNodeThatStopsRefusesWhatWaits() {
-        leadership = new Leadership.Nobody(0);
-        var heard = sendSequenced(0);
+    void stopRejectsWaitingBatches() {
+        leadership = new Leadership.NoLeader(0);
+        var listener = sendSequenced(0);
 
-        sender.stop();
+        session.stop();
 
-        assertThat(heard.awaitReason()).isEqualTo(ErrorReason.NODE_STOPPING);
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.NODE_STOPPING);
     }
 
     @Test
-    void sendsNoMoreThanTheLeaderGranted() {
+    void respectsCreditGrantedByLeader() {
         var value = "x".repeat(900_000);
         sendSequenced(0);
         one.next().store();
         for (int i = 1; i <= 6; i++) {
-            send(ApiClient.sequenced(7, 0, i, value));
+            send(TestApiClient.sequenced(7, 0, i, value));
         }
 
         for (int i = 1; i <= 4; i++) {

@@ -4,7 +4,7 @@ package dev.weir.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -35,12 +35,13 @@ class MaxCompactionLagTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static WeirClient client;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.start(directory, Map.of("log.retention.check.interval.ms", "100"));
+        cluster =
+                ThreeNodeCluster.start(directory, Map.of("log.retention.check.interval.ms", "100"));
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 
@@ -70,10 +71,10 @@ class MaxCompactionLagTest {
                                 && segmentsContaining("current-value") == 3);
     }
 
-    private static void await(String what, BooleanSupplier condition) {
+    private static void await(String description, BooleanSupplier condition) {
         long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("time until %s", what).isLessThan(deadline);
+            assertThat(System.nanoTime()).as("time until %s", description).isLessThan(deadline);
             LockSupport.parkNanos(50_000_000);
         }
     }

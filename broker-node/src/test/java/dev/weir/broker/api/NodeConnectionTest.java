@@ -4,7 +4,7 @@ package dev.weir.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.limits.NodeState;
+import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
@@ -29,13 +29,13 @@ import java.util.concurrent.TimeUnit;
 /// The connection between two nodes, which the calls of many clients share.
 class NodeConnectionTest {
 
-    private static final long PATIENCE_S = 20;
-    private static final int GIVEN_UP = 250;
+    private static final long TIMEOUT_SECONDS = 20;
+    private static final int CANCELED_CALLS = 250;
 
     /// A stream that hears whether the node serves, and remembers it.
     private static final class Watch implements StreamObserver<HealthCheckResponse> {
 
-        private final LinkedBlockingQueue<Object> heard = new LinkedBlockingQueue<>();
+        private final LinkedBlockingQueue<Object> received = new LinkedBlockingQueue<>();
         private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
         Watch(HealthGrpc.HealthStub stub) {
@@ -43,17 +43,17 @@ class NodeConnectionTest {
         }
 
         Object next() throws InterruptedException {
-            return heard.poll(PATIENCE_S, TimeUnit.SECONDS);
+            return received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
 
         @Override
         public void onNext(HealthCheckResponse response) {
-            heard.add(response.getStatus());
+            received.add(response.getStatus());
         }
 
         @Override
         public void onError(Throwable failure) {
-            heard.add(failure);
+            received.add(failure);
         }
 
         @Override
@@ -61,15 +61,15 @@ class NodeConnectionTest {
     }
 
     @Test
-    void callsThatAreGivenUpDoNotEndTheOthers() throws Exception {
+    void canceledCallsDoNotEndOtherCalls() throws Exception {
         var listener =
-                new GrpcServer.Listener(
+                new GrpcServer.ListenerConfig(
                         new InetSocketAddress("127.0.0.1", 0),
-                        NodeChannels.MESSAGE_BYTES_MAX,
+                        NodeChannels.MAX_MESSAGE_BYTES,
                         100,
                         100,
                         1_500,
-                        GrpcServer.Peers.NODES,
+                        GrpcServer.PeerType.NODES,
                         new UUID(1, 1));
         try (var loops = EventLoops.start(1);
                 var server =
@@ -77,7 +77,7 @@ class NodeConnectionTest {
                                 listener,
                                 loops,
                                 List.of(),
-                                new NodeState(),
+                                new NodeReadiness(),
                                 new NodeMetrics(),
                                 null)) {
             var channel =
@@ -89,13 +89,13 @@ class NodeConnectionTest {
                 var stub = HealthGrpc.newStub(channel);
                 var kept = new Watch(stub);
                 assertThat(kept.next()).isEqualTo(ServingStatus.NOT_SERVING);
-                for (int i = 0; i < GIVEN_UP; i++) {
+                for (int i = 0; i < CANCELED_CALLS; i++) {
                     var other = new Watch(stub);
                     assertThat(other.next()).isEqualTo(ServingStatus.NOT_SERVING);
                     other.context.cancel(null);
                 }
 
-                server.serving(true);
+                server.setServing(true);
 
                 assertThat(kept.next()).isEqualTo(ServingStatus.SERVING);
             } finally {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static dev.weir.broker.api.ApiClient.batch;
-import static dev.weir.broker.api.ApiClient.refusal;
-import static dev.weir.broker.api.ApiClient.request;
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
+import static dev.weir.broker.api.TestApiClient.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -35,24 +35,24 @@ import java.util.Map;
 class NodeLimitsTest {
 
     @Test
-    void endsStreamsThatSayNothing(@TempDir Path directory) {
+    void endsIdleStreams(@TempDir Path directory) {
         try (var node = TestNode.start(directory, Map.of("stream.idle.ms", "200"))) {
-            var client = new ApiClient(node.channel());
+            var client = new TestApiClient(node.channel());
             var topic = client.createTopic("quiet", 1);
             var produce = produce(node);
             produce.send(request(1, topic, batch("a")));
             assertThat(produce.next().getReceiptsList()).hasSize(1);
             var fetch = fetch(node);
 
-            assertThat(refusal(produce.error()).reason()).isEqualTo(ErrorReason.IDLE_STREAM);
-            assertThat(refusal(fetch.error()).reason()).isEqualTo(ErrorReason.IDLE_STREAM);
+            assertThat(rejection(produce.error()).reason()).isEqualTo(ErrorReason.IDLE_STREAM);
+            assertThat(rejection(fetch.error()).reason()).isEqualTo(ErrorReason.IDLE_STREAM);
         }
     }
 
     @Test
-    void refusesAMessageAboveTheTransportsLimit(@TempDir Path directory) {
+    void rejectsMessageAboveTransportLimit(@TempDir Path directory) {
         try (var node = TestNode.start(directory, Map.of())) {
-            var client = new ApiClient(node.channel());
+            var client = new TestApiClient(node.channel());
             var topic = client.createTopic("huge", 1);
             var huge =
                     AppendRequest.newBuilder()
@@ -61,19 +61,19 @@ class NodeLimitsTest {
                             .setRecordBatch(ByteString.copyFrom(new byte[5 << 20]))
                             .build();
 
-            var refused =
+            var rejection =
                     catchThrowableOfType(
                             StatusRuntimeException.class, () -> client.produce().append(huge));
 
-            assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             assertThat(client.append(topic, batch("small")).getBaseOffset()).isZero();
         }
     }
 
     @Test
-    void saysThatItServesAndEndsItsStreamsWhenItStops(@TempDir Path directory) {
+    void reportsServingAndEndsStreamsOnStop(@TempDir Path directory) {
         var node = TestNode.start(directory, Map.of());
-        var client = new ApiClient(node.channel());
+        var client = new TestApiClient(node.channel());
         var topic = client.createTopic("stops", 1);
         var health = HealthGrpc.newBlockingStub(node.channel());
         assertThat(health.check(HealthCheckRequest.getDefaultInstance()).getStatus())
@@ -86,8 +86,8 @@ class NodeLimitsTest {
 
         node.node().close();
 
-        assertThat(refusal(produce.error()).reason()).isEqualTo(ErrorReason.NODE_STOPPING);
-        assertThat(refusal(fetch.error()).reason()).isEqualTo(ErrorReason.NODE_STOPPING);
+        assertThat(rejection(produce.error()).reason()).isEqualTo(ErrorReason.NODE_STOPPING);
+        assertThat(rejection(fetch.error()).reason()).isEqualTo(ErrorReason.NODE_STOPPING);
         node.close();
     }
 

@@ -15,9 +15,9 @@ import java.util.function.Function;
 /// @param <A> what comes
 public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> {
 
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
-    private final LinkedBlockingQueue<Object> came = new LinkedBlockingQueue<>();
+    private final LinkedBlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private final boolean reads;
     private ClientCallStreamObserver<Q> call;
     private StreamObserver<Q> out;
@@ -93,14 +93,14 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
 
     /// Answers that came and were not taken.
     int waiting() {
-        return came.size();
+        return received.size();
     }
 
     private Object poll() {
         try {
-            var next = came.poll(PATIENCE_S, TimeUnit.SECONDS);
+            var next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (next == null) {
-                throw new AssertionError("nothing came for " + PATIENCE_S + " s");
+                throw new AssertionError("nothing came for " + TIMEOUT_SECONDS + " s");
             }
             return next;
         } catch (InterruptedException e) {
@@ -117,17 +117,17 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
     }
 
     @Override
-    public void onNext(A answer) {
-        came.add(answer);
+    public void onNext(A response) {
+        received.add(response);
     }
 
     @Override
     public void onError(Throwable error) {
-        came.add(error);
+        received.add(error);
     }
 
     @Override
     public void onCompleted() {
-        came.add(End.COMPLETED);
+        received.add(End.COMPLETED);
     }
 }

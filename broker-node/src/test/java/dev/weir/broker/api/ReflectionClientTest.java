@@ -38,30 +38,30 @@ import java.util.Map;
 class ReflectionClientTest {
 
     @Test
-    void appendsAndReadsARecordWithJsonAlone(@TempDir Path directory) throws Exception {
+    void appendsAndReadsUsingOnlyReflectionAndJson(@TempDir Path directory) throws Exception {
         try (var node = TestNode.start(directory, Map.of())) {
-            var reflected = new Reflected(node.channel());
+            var client = new ReflectionClient(node.channel());
             var value =
                     Base64.getEncoder()
                             .encodeToString("h\u00e9llo".getBytes(StandardCharsets.UTF_8));
 
-            assertThat(reflected.services())
+            assertThat(client.services())
                     .contains(
                             "weir.v1.ProduceService",
                             "weir.v1.FetchService",
                             "weir.v1.MetadataService",
                             "weir.v1.AdminService",
                             "grpc.health.v1.Health");
-            reflected.call(
+            client.call(
                     "weir.v1.AdminService", "CreateTopic", "{name: 'greetings', partitions: 1}");
             var appended =
-                    reflected.call(
+                    client.call(
                             "weir.v1.ProduceService",
                             "Append",
                             "{topic: {name: 'greetings'}, records: {records: [{value: '%s'}]}}"
                                     .formatted(value));
             var read =
-                    reflected.call(
+                    client.call(
                             "weir.v1.FetchService",
                             "Read",
                             "{topic: {name: 'greetings'}, start: {earliest: true}}");
@@ -71,17 +71,17 @@ class ReflectionClientTest {
         }
     }
 
-    private static final class Reflected {
+    private static final class ReflectionClient {
 
         private final Channel channel;
         private final Map<String, FileDescriptorProto> protos = new HashMap<>();
 
-        Reflected(Channel channel) {
+        ReflectionClient(Channel channel) {
             this.channel = channel;
         }
 
         List<String> services() {
-            return ask(ServerReflectionRequest.newBuilder().setListServices(""))
+            return query(ServerReflectionRequest.newBuilder().setListServices(""))
                     .getListServicesResponse()
                     .getServiceList()
                     .stream()
@@ -108,18 +108,18 @@ class ReflectionClientTest {
                                             DynamicMessage.getDefaultInstance(
                                                     descriptor.getOutputType())))
                             .build();
-            var answer =
+            var response =
                     ClientCalls.blockingUnaryCall(
                             channel, grpcMethod, CallOptions.DEFAULT, request.build());
-            return JsonFormat.printer().omittingInsignificantWhitespace().print(answer);
+            return JsonFormat.printer().omittingInsignificantWhitespace().print(response);
         }
 
         private MethodDescriptor method(String service, String method) throws Exception {
             var files =
-                    ask(ServerReflectionRequest.newBuilder().setFileContainingSymbol(service))
+                    query(ServerReflectionRequest.newBuilder().setFileContainingSymbol(service))
                             .getFileDescriptorResponse();
             for (var bytes : files.getFileDescriptorProtoList()) {
-                remember(bytes);
+                register(bytes);
             }
             for (var proto : protos.values()) {
                 for (var candidate : proto.getServiceList()) {
@@ -137,9 +137,10 @@ class ReflectionClientTest {
                 throws DescriptorValidationException, InvalidProtocolBufferException {
             var proto = protos.get(name);
             if (proto == null) {
-                var answer = ask(ServerReflectionRequest.newBuilder().setFileByFilename(name));
-                for (var bytes : answer.getFileDescriptorResponse().getFileDescriptorProtoList()) {
-                    remember(bytes);
+                var response = query(ServerReflectionRequest.newBuilder().setFileByFilename(name));
+                for (var bytes :
+                        response.getFileDescriptorResponse().getFileDescriptorProtoList()) {
+                    register(bytes);
                 }
                 proto = protos.get(name);
             }
@@ -150,20 +151,20 @@ class ReflectionClientTest {
             return FileDescriptor.buildFrom(proto, dependencies);
         }
 
-        private void remember(ByteString bytes) throws InvalidProtocolBufferException {
+        private void register(ByteString bytes) throws InvalidProtocolBufferException {
             var proto = FileDescriptorProto.parseFrom(bytes);
             protos.put(proto.getName(), proto);
         }
 
-        private ServerReflectionResponse ask(ServerReflectionRequest.Builder request) {
+        private ServerReflectionResponse query(ServerReflectionRequest.Builder request) {
             var stub = ServerReflectionGrpc.newStub(channel);
             var stream =
                     RecordedStream.<ServerReflectionRequest, ServerReflectionResponse>open(
                             stub::serverReflectionInfo);
             stream.send(request.build());
-            var answer = stream.next();
+            var response = stream.next();
             stream.complete();
-            return answer;
+            return response;
         }
     }
 }

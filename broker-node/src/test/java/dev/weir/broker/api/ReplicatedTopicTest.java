@@ -10,7 +10,7 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 
 import io.grpc.StatusRuntimeException;
 
@@ -28,13 +28,13 @@ import java.util.regex.Pattern;
 class ReplicatedTopicTest {
 
     private static final int PARTITIONS = 3;
-    private static final TopicRef TOPIC = ApiClient.topic("replicated");
+    private static final TopicRef TOPIC = TestApiClient.topic("replicated");
 
     @TempDir private Path directory;
 
     @Test
-    void recordsAreOnAllNodesAndOutliveTheStopOfEachInTurn() {
-        try (var cluster = ThreeNodes.start(directory, Map.of())) {
+    void recordsAreReplicatedAndSurviveRollingRestart() {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
             create(cluster);
             produce(cluster, 1, 0);
             // Each node follows two and is followed by two, on the lane of the replicas in sync.
@@ -78,7 +78,7 @@ class ReplicatedTopicTest {
         }
     }
 
-    private static void create(ThreeNodes cluster) {
+    private static void create(ThreeNodeCluster cluster) {
         client(cluster, 1)
                 .admin()
                 .createTopic(
@@ -89,7 +89,7 @@ class ReplicatedTopicTest {
                                 .build());
     }
 
-    private static void produce(ThreeNodes cluster, int node, int round) {
+    private static void produce(ThreeNodeCluster cluster, int node, int round) {
         for (var partition = 0; partition < PARTITIONS; partition++) {
             client(cluster, node)
                     .produce()
@@ -97,12 +97,12 @@ class ReplicatedTopicTest {
                             AppendRequest.newBuilder()
                                     .setTopic(TOPIC)
                                     .setPartition(partition)
-                                    .setRecords(ApiClient.records("round " + round))
+                                    .setRecords(TestApiClient.records("round " + round))
                                     .build());
         }
     }
 
-    private static void assertReadable(ThreeNodes cluster, int node, int records) {
+    private static void assertReadable(ThreeNodeCluster cluster, int node, int records) {
         for (var partition = 0; partition < PARTITIONS; partition++) {
             long next = 0;
             long highWatermark;
@@ -113,16 +113,16 @@ class ReplicatedTopicTest {
                                 .setTopic(TOPIC)
                                 .setPartition(partition)
                                 .setStart(StartPosition.newBuilder().setOffset(next));
-                var answer = client(cluster, node).fetch().read(request.build());
-                read += answer.getRecordsCount();
-                next = answer.getNextOffset();
-                highWatermark = answer.getHighWatermark();
+                var response = client(cluster, node).fetch().read(request.build());
+                read += response.getRecordsCount();
+                next = response.getNextOffset();
+                highWatermark = response.getHighWatermark();
             } while (next < highWatermark);
             assertThat(read).isEqualTo(records);
         }
     }
 
-    private static List<PartitionDescription> describe(ThreeNodes cluster, int node) {
+    private static List<PartitionDescription> describe(ThreeNodeCluster cluster, int node) {
         try {
             return client(cluster, node)
                     .metadata()
@@ -134,11 +134,11 @@ class ReplicatedTopicTest {
         }
     }
 
-    private static ApiClient client(ThreeNodes cluster, int node) {
-        return new ApiClient(cluster.channel(node));
+    private static TestApiClient client(ThreeNodeCluster cluster, int node) {
+        return new TestApiClient(cluster.channel(node));
     }
 
-    private static double metric(ThreeNodes cluster, int node, String name) {
+    private static double metric(ThreeNodeCluster cluster, int node, String name) {
         var line =
                 Pattern.compile("(?m)^" + name + " (\\S+)$")
                         .matcher(cluster.node(node).scrapeMetrics());
@@ -146,11 +146,11 @@ class ReplicatedTopicTest {
         return Double.parseDouble(line.group(1));
     }
 
-    private static void await(String what, BooleanSupplier condition) {
-        long giveUpAt = System.nanoTime() + 60_000_000_000L;
+    private static void await(String description, BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + 60_000_000_000L;
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > giveUpAt) {
-                throw new AssertionError("not in 60 s: " + what);
+            if (System.nanoTime() > deadlineNs) {
+                throw new AssertionError("not in 60 s: " + description);
             }
             LockSupport.parkNanos(20_000_000);
         }

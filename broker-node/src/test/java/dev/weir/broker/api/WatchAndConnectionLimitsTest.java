@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static dev.weir.broker.api.ApiClient.refusal;
+import static dev.weir.broker.api.TestApiClient.rejection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +16,7 @@ import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.admin.MetadataService;
+import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 
 import io.grpc.Channel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -41,45 +41,47 @@ class WatchAndConnectionLimitsTest {
     @TempDir private Path directory;
 
     @Test
-    void refusesCallsOnOneConnectionTooMany() {
+    void rejectsCallsOnConnectionAboveLimit() {
         try (var node = TestNode.start(directory, Map.of("max.connections", "1"))) {
-            var first = new ApiClient(node.channel());
-            var question = GetServerInfoRequest.getDefaultInstance();
-            first.metadata().getServerInfo(question);
+            var first = new TestApiClient(node.channel());
+            var request = GetServerInfoRequest.getDefaultInstance();
+            first.metadata().getServerInfo(request);
             var channel = node.connect();
-            var second = new ApiClient(channel);
+            var second = new TestApiClient(channel);
 
-            var refused = refusal(() -> second.metadata().getServerInfo(question));
+            var rejection = rejection(() -> second.metadata().getServerInfo(request));
 
-            assertThat(refused.reason()).isEqualTo(ErrorReason.NODE_OVERLOADED);
-            assertThat(refused.saysWhenToRetry()).isTrue();
-            assertThat(first.metadata().getServerInfo(question).getNodeId()).isEqualTo(1);
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.NODE_OVERLOADED);
+            assertThat(rejection.hasRetryInfo()).isTrue();
+            assertThat(first.metadata().getServerInfo(request).getNodeId()).isEqualTo(1);
             channel.shutdownNow();
         }
     }
 
     @Test
-    void boundsTheWatchesOfANode() {
+    void limitsWatchesPerNode() {
         var settings =
-                Map.of("connection.calls.max", String.valueOf(MetadataService.WATCHES_MAX + 10));
+                Map.of(
+                        "connection.calls.max",
+                        String.valueOf(MetadataGrpcHandler.MAX_WATCHES + 10));
         try (var node = TestNode.start(directory, settings)) {
             var watches = new ArrayList<RecordedStream<?, WatchMetadataResponse>>();
-            for (int i = 0; i < MetadataService.WATCHES_MAX; i++) {
+            for (int i = 0; i < MetadataGrpcHandler.MAX_WATCHES; i++) {
                 watches.add(watch(node.channel(), true));
             }
             watches.forEach(watch -> assertThat(watch.next().hasSnapshot()).isTrue());
 
-            var refused = refusal(watch(node.channel(), true).error());
+            var rejection = rejection(watch(node.channel(), true).error());
 
-            assertThat(refused.reason()).isEqualTo(ErrorReason.WATCH_LIMIT);
-            assertThat(refused.saysWhenToRetry()).isTrue();
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.WATCH_LIMIT);
+            assertThat(rejection.hasRetryInfo()).isTrue();
         }
     }
 
     @Test
-    void endsAWatchThatIsReadTooSlowly() throws Exception {
+    void endsWatchThatIsReadTooSlowly() throws Exception {
         try (var node = TestNode.start(directory, Map.of())) {
-            var topic = new ApiClient(node.channel()).createTopic("busy", 1);
+            var topic = new TestApiClient(node.channel()).createTopic("busy", 1);
             var small =
                     NettyChannelBuilder.forAddress("127.0.0.1", node.node().port())
                             .usePlaintext()
@@ -92,47 +94,48 @@ class WatchAndConnectionLimitsTest {
             change(node, topic);
             watch.read(2 * CHANGES);
 
-            var refused = refusal(watch.error());
-            assertThat(refused.reason()).isEqualTo(ErrorReason.WATCH_TOO_SLOW);
-            assertThat(refused.saysWhenToRetry()).isTrue();
+            var rejection = rejection(watch.error());
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.WATCH_TOO_SLOW);
+            assertThat(rejection.hasRetryInfo()).isTrue();
             small.shutdownNow();
         }
     }
 
     private static void change(TestNode node, TopicRef topic) throws InterruptedException {
         var admin = AdminServiceGrpc.newStub(node.channel());
-        var room = new Semaphore(CHANGES_AT_A_TIME);
+        var permits = new Semaphore(CHANGES_AT_A_TIME);
         for (int i = 0; i < CHANGES; i++) {
-            assertThat(room.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(permits.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
             var change =
                     AlterConfigsRequest.newBuilder()
                             .setScope(ConfigScope.newBuilder().setTopic(topic.getName()))
                             .putSet("segment.ms", String.valueOf(1_000_000_000L + i))
                             .build();
-            admin.alterConfigs(change, new Released(room));
+            admin.alterConfigs(change, new PermitReleasingObserver(permits));
         }
-        assertThat(room.tryAcquire(CHANGES_AT_A_TIME, 20, TimeUnit.SECONDS)).isTrue();
+        assertThat(permits.tryAcquire(CHANGES_AT_A_TIME, 20, TimeUnit.SECONDS)).isTrue();
     }
 
     private static RecordedStream<?, WatchMetadataResponse> watch(Channel channel, boolean reads) {
         var stub = MetadataServiceGrpc.newStub(channel);
         return reads
-                ? RecordedStream.open(answers -> start(stub, answers))
-                : RecordedStream.openWithoutReading(answers -> start(stub, answers));
+                ? RecordedStream.open(responses -> start(stub, responses))
+                : RecordedStream.openWithoutReading(responses -> start(stub, responses));
     }
 
     private static StreamObserver<WatchMetadataRequest> start(
             MetadataServiceGrpc.MetadataServiceStub stub,
-            StreamObserver<WatchMetadataResponse> answers) {
-        stub.watchMetadata(WatchMetadataRequest.getDefaultInstance(), answers);
-        return new Nothing();
+            StreamObserver<WatchMetadataResponse> responses) {
+        stub.watchMetadata(WatchMetadataRequest.getDefaultInstance(), responses);
+        return new NoOpObserver();
     }
 
     /// Gives its place back when a change is answered.
-    private record Released(Semaphore room) implements StreamObserver<AlterConfigsResponse> {
+    private record PermitReleasingObserver(Semaphore permits)
+            implements StreamObserver<AlterConfigsResponse> {
 
         @Override
-        public void onNext(AlterConfigsResponse answer) {}
+        public void onNext(AlterConfigsResponse response) {}
 
         @Override
         public void onError(Throwable failure) {
@@ -141,12 +144,12 @@ class WatchAndConnectionLimitsTest {
 
         @Override
         public void onCompleted() {
-            room.release();
+            permits.release();
         }
     }
 
     /// A call that sends nothing more.
-    private record Nothing() implements StreamObserver<WatchMetadataRequest> {
+    private record NoOpObserver() implements StreamObserver<WatchMetadataRequest> {
 
         @Override
         public void onNext(WatchMetadataRequest request) {}

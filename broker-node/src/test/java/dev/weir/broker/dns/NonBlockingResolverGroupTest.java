@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import dev.weir.broker.TestHosts;
+import dev.weir.broker.TestHostResolverProvider;
 import dev.weir.broker.net.EventLoops;
 
 import org.junit.jupiter.api.Test;
@@ -24,10 +24,10 @@ class NonBlockingResolverGroupTest {
                 var lookup = loop.submit(() -> resolver.resolve(name)).get(60, SECONDS);
                 assertThat(lookup.isDone()).isFalse();
 
-                TestHosts.SLOW_RESPONSE.complete(null);
+                TestHostResolverProvider.SLOW_RESPONSE.complete(null);
                 assertThat(lookup.get(60, SECONDS).getAddress().isLoopbackAddress()).isTrue();
             } finally {
-                TestHosts.SLOW_RESPONSE.complete(null);
+                TestHostResolverProvider.SLOW_RESPONSE.complete(null);
             }
         }
     }

@@ -8,9 +8,9 @@ import dev.weir.broker.admin.DeletionEstimate;
 import dev.weir.broker.admin.NodeStorage;
 import dev.weir.broker.admin.RetentionQuery;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
-import dev.weir.broker.grpc.admin.RemoteStorage;
+import dev.weir.broker.grpc.admin.RemoteNodeStorage;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Principal;
 import dev.weir.replica.storage.OrphanedPartition;
@@ -40,7 +40,7 @@ class NodeStorageGrpcHandlerTest {
     @Test
     void orphansAreListedAndDeletedOnlyForAuthorizedPrincipals() throws IOException {
         var access =
-                new Access(
+                new AccessControl(
                         (principal, action) ->
                                 principal.equals(ADMIN)
                                         || (principal.equals(VIEWER)
@@ -49,16 +49,18 @@ class NodeStorageGrpcHandlerTest {
                 new NodeStorageGrpcHandler(
                         new Storage(),
                         access,
-                        new UnaryCalls("admin", Runnable::run, RequestMeters.NONE));
+                        new UnaryCallExecutor("admin", Runnable::run, RequestMeters.NONE));
         var name = InProcessServerBuilder.generateName();
         var server =
                 InProcessServerBuilder.forName(name)
-                        .addService(ServerInterceptors.intercept(handler, CallGuard.within()))
+                        .addService(
+                                ServerInterceptors.intercept(
+                                        handler, CallerInterceptor.inProcess()))
                         .build()
                         .start();
         var channel = InProcessChannelBuilder.forName(name).build();
         try {
-            var remote = new RemoteStorage(_ -> Optional.of(channel), 2, 60_000);
+            var remote = new RemoteNodeStorage(_ -> Optional.of(channel), 2, 60_000);
 
             assertThatThrownBy(remote.orphans(Set.of(), false, Principal.ANONYMOUS)::join)
                     .hasMessageContaining("PERMISSION_DENIED");

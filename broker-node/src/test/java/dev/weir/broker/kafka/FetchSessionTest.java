@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 
 import org.apache.kafka.common.message.FetchRequestData;
@@ -39,8 +39,8 @@ class FetchSessionTest {
 
     private static TestNode node;
 
-    private RawClient reader;
-    private RawClient writer;
+    private RawKafkaClient reader;
+    private RawKafkaClient writer;
     private String topic;
     private int session;
     private int epoch;
@@ -61,10 +61,10 @@ class FetchSessionTest {
         try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
             client.admin().createTopic(new NewTopic(topic, 2, 1, Map.of()), false);
         }
-        reader = new RawClient(node.node().port());
-        writer = new RawClient(node.node().port());
+        reader = new RawKafkaClient(node.node().port());
+        writer = new RawKafkaClient(node.node().port());
         write(0, "first");
-        var first = ask(request(0).setTopics(from(0, 0)));
+        var first = send(request(0).setTopics(from(0, 0)));
 
         assertThat(first.sessionId()).isPositive();
         assertThat(partitions(first)).extracting(PartitionData::partitionIndex).contains(0, 1);
@@ -79,32 +79,34 @@ class FetchSessionTest {
     }
 
     @Test
-    void onlyPartitionsWithNewsAreInAnAnswer() {
+    void incrementalResponseHasOnlyChangedPartitions() {
         assertThat(partitions(next(List.of(at(0, 1)), 0))).isEmpty();
 
         write(1, "second");
 
-        var news = partitions(next(List.of(), 10_000));
-        assertThat(news).hasSize(1);
-        assertThat(news.getFirst().partitionIndex()).isEqualTo(1);
-        assertThat(news.getFirst().records().sizeInBytes()).isPositive();
-        assertThat(news.getFirst().highWatermark()).isEqualTo(1);
+        var updated = partitions(next(List.of(), 10_000));
+        assertThat(updated).hasSize(1);
+        assertThat(updated.getFirst().partitionIndex()).isEqualTo(1);
+        assertThat(updated.getFirst().records().sizeInBytes()).isPositive();
+        assertThat(updated.getFirst().highWatermark()).isEqualTo(1);
     }
 
     @Test
-    void aWaitEndsWithTheFirstNews() {
+    void waitingFetchReturnsOnFirstNewRecord() {
         assertThat(partitions(next(List.of(at(0, 1)), 0))).isEmpty();
         reader.send(
-                Api.FETCH, VERSION, request(epoch++).setSessionId(session).setMaxWaitMs(60_000));
+                KafkaApi.FETCH,
+                VERSION,
+                request(epoch++).setSessionId(session).setMaxWaitMs(60_000));
 
         write(0, "late");
 
-        var answer = reader.receive().as(new FetchResponseData(), Api.FETCH, VERSION);
-        assertThat(partitions(answer)).hasSize(1);
+        var response = reader.receive().as(new FetchResponseData(), KafkaApi.FETCH, VERSION);
+        assertThat(partitions(response)).hasSize(1);
     }
 
     @Test
-    void whoDoesNotMoveOnIsSentTheSameAgain() {
+    void resendsRecordsIfFetchOffsetDoesNotAdvance() {
         for (int i = 0; i < 3; i++) {
             var again = partitions(next(List.of(), 10_000));
 
@@ -114,54 +116,56 @@ class FetchSessionTest {
     }
 
     @Test
-    void aForgottenPartitionIsSilent() {
+    void omitsForgottenPartition() {
         var forget = request(epoch++).setSessionId(session);
         forget.setForgottenTopicsData(
                 List.of(new ForgottenTopic().setTopic(topic).setPartitions(List.of(0))));
 
-        assertThat(partitions(ask(forget.setMaxWaitMs(0)))).isEmpty();
+        assertThat(partitions(send(forget.setMaxWaitMs(0)))).isEmpty();
     }
 
     @Test
-    void anErrorIsToldUntilItIsGone() {
+    void repeatsPartitionErrorUntilResolved() {
         for (int i = 0; i < 2; i++) {
             var beyond = partitions(next(i == 0 ? List.of(at(1, 99)) : List.of(), 10_000));
             assertThat(beyond)
                     .anySatisfy(
-                            told ->
-                                    assertThat(told.errorCode())
+                            partitionData ->
+                                    assertThat(partitionData.errorCode())
                                             .isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code()));
         }
         assertThat(partitions(next(List.of(at(0, 1), at(1, 0)), 0)))
-                .allSatisfy(told -> assertThat(told.errorCode()).isZero());
+                .allSatisfy(partitionData -> assertThat(partitionData.errorCode()).isZero());
     }
 
     @Test
-    void aPartitionThatGivesMuchDoesNotKeepOthersSilent() {
+    void busyPartitionDoesNotStarveOthers() {
         write(0, "x".repeat(5_000));
         write(1, "other");
         // The other one's replica says that it has news, maybe a moment later; then it is the next.
-        boolean isHeard = false;
+        boolean isServed = false;
         for (long endNs = System.nanoTime() + 20_000_000_000L;
-                !isHeard && System.nanoTime() < endNs; ) {
+                !isServed && System.nanoTime() < endNs; ) {
             var one = request(epoch++).setSessionId(session).setMaxBytes(1);
-            isHeard |= partitions(ask(one)).stream().anyMatch(told -> told.partitionIndex() == 1);
+            isServed |=
+                    partitions(send(one)).stream()
+                            .anyMatch(partitionData -> partitionData.partitionIndex() == 1);
         }
 
-        assertThat(isHeard).isTrue();
+        assertThat(isServed).isTrue();
     }
 
     @Test
-    void anotherNumberThanTheNextOneIsRefused() {
+    void rejectsWrongSessionEpochAndUnknownSession() {
         var skipped = request(epoch + 1).setSessionId(session);
-        assertThat(ask(skipped).errorCode()).isEqualTo(Errors.INVALID_FETCH_SESSION_EPOCH.code());
+        assertThat(send(skipped).errorCode()).isEqualTo(Errors.INVALID_FETCH_SESSION_EPOCH.code());
 
         var unknown = request(1).setSessionId(session == 1 ? 2 : session - 1);
-        assertThat(ask(unknown).errorCode()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
+        assertThat(send(unknown).errorCode()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
 
         var last = request(-1).setSessionId(session);
-        assertThat(ask(last).sessionId()).isZero();
-        assertThat(ask(request(epoch).setSessionId(session)).errorCode())
+        assertThat(send(last).sessionId()).isZero();
+        assertThat(send(request(epoch).setSessionId(session)).errorCode())
                 .isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
     }
 
@@ -170,7 +174,7 @@ class FetchSessionTest {
         if (!changes.isEmpty()) {
             request.setTopics(List.of(new FetchTopic().setTopic(topic).setPartitions(changes)));
         }
-        return ask(request);
+        return send(request);
     }
 
     private static FetchRequestData request(int epoch) {
@@ -194,20 +198,22 @@ class FetchSessionTest {
                 .setPartitionMaxBytes(1 << 20);
     }
 
-    private FetchResponseData ask(FetchRequestData request) {
-        return reader.ask(Api.FETCH, VERSION, request, new FetchResponseData());
+    private FetchResponseData send(FetchRequestData request) {
+        return reader.call(KafkaApi.FETCH, VERSION, request, new FetchResponseData());
     }
 
-    private static List<PartitionData> partitions(FetchResponseData answer) {
-        assertThat(answer.errorCode()).isZero();
-        return answer.responses().stream().flatMap(told -> told.partitions().stream()).toList();
+    private static List<PartitionData> partitions(FetchResponseData response) {
+        assertThat(response.errorCode()).isZero();
+        return response.responses().stream()
+                .flatMap(partitionData -> partitionData.partitions().stream())
+                .toList();
     }
 
     private void write(int partition, String value) {
-        var batch = RecordRequests.batch(Compression.NONE, value);
-        var request = RecordRequests.produce(-1, topic, partition, batch);
-        var answer = writer.ask(Api.PRODUCE, 9, request, new ProduceResponseData());
-        assertThat(List.copyOf(answer.responses()).getFirst().partitionResponses().getFirst())
-                .satisfies(told -> assertThat(told.errorCode()).isZero());
+        var batch = RecordRequestFactory.batch(Compression.NONE, value);
+        var request = RecordRequestFactory.produce(-1, topic, partition, batch);
+        var response = writer.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData());
+        assertThat(List.copyOf(response.responses()).getFirst().partitionResponses().getFirst())
+                .satisfies(partitionData -> assertThat(partitionData.errorCode()).isZero());
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -70,7 +70,7 @@ class KafkaAdminBoundariesTest {
 
     private static TestNode node;
 
-    private RawClient client;
+    private RawKafkaClient client;
     private String topic;
 
     @BeforeAll
@@ -85,7 +85,7 @@ class KafkaAdminBoundariesTest {
 
     @BeforeEach
     void connect(TestInfo test) {
-        client = new RawClient(node.node().port());
+        client = new RawKafkaClient(node.node().port());
         topic = test.getTestMethod().orElseThrow().getName();
         try (var weir = WeirClient.connect("127.0.0.1:" + node.node().port())) {
             weir.admin().createTopic(new NewTopic(topic, 1, 1, Map.of()), false);
@@ -149,7 +149,8 @@ class KafkaAdminBoundariesTest {
         }
 
         var response =
-                client.ask(Api.CREATE_PARTITIONS, 3, request, new CreatePartitionsResponseData());
+                client.call(
+                        KafkaApi.CREATE_PARTITIONS, 3, request, new CreatePartitionsResponseData());
 
         assertThat(response.results())
                 .extracting(result -> Errors.forCode(result.errorCode()))
@@ -214,7 +215,7 @@ class KafkaAdminBoundariesTest {
                 new MetadataRequestData()
                         .setTopics(List.of(new MetadataRequestTopic().setTopicId(new Uuid(7, 7))));
 
-        var response = client.ask(Api.METADATA, 11, request, new MetadataResponseData());
+        var response = client.call(KafkaApi.METADATA, 11, request, new MetadataResponseData());
 
         assertError(response.topics().iterator().next().errorCode(), Errors.INVALID_REQUEST);
     }
@@ -227,8 +228,8 @@ class KafkaAdminBoundariesTest {
                         .setCursor(new Cursor().setTopicName("a"));
 
         var response =
-                client.ask(
-                        Api.DESCRIBE_TOPIC_PARTITIONS,
+                client.call(
+                        KafkaApi.DESCRIBE_TOPIC_PARTITIONS,
                         0,
                         request,
                         new DescribeTopicPartitionsResponseData());
@@ -247,7 +248,7 @@ class KafkaAdminBoundariesTest {
                                                 .setPartitions(List.of(new PartitionData()))));
 
         var response =
-                client.ask(Api.DESCRIBE_QUORUM, 2, request, new DescribeQuorumResponseData());
+                client.call(KafkaApi.DESCRIBE_QUORUM, 2, request, new DescribeQuorumResponseData());
 
         assertError(
                 response.topics().getFirst().partitions().getFirst().errorCode(),
@@ -266,8 +267,8 @@ class KafkaAdminBoundariesTest {
                                                 .setPartitions(List.of(partition))));
 
         var response =
-                client.ask(
-                        Api.ALTER_PARTITION_REASSIGNMENTS,
+                client.call(
+                        KafkaApi.ALTER_PARTITION_REASSIGNMENTS,
                         1,
                         request,
                         new AlterPartitionReassignmentsResponseData());
@@ -280,8 +281,8 @@ class KafkaAdminBoundariesTest {
     @Test
     void clusterRequestsValidateTheirArguments() {
         assertError(
-                client.ask(
-                                Api.API_VERSIONS,
+                client.call(
+                                KafkaApi.API_VERSIONS,
                                 3,
                                 new ApiVersionsRequestData()
                                         .setClientSoftwareName("a b")
@@ -290,24 +291,24 @@ class KafkaAdminBoundariesTest {
                         .errorCode(),
                 Errors.INVALID_REQUEST);
         assertError(
-                client.ask(
-                                Api.DESCRIBE_CLUSTER,
+                client.call(
+                                KafkaApi.DESCRIBE_CLUSTER,
                                 1,
                                 new DescribeClusterRequestData().setEndpointType((byte) 3),
                                 new DescribeClusterResponseData())
                         .errorCode(),
                 Errors.UNSUPPORTED_ENDPOINT_TYPE);
         assertError(
-                client.ask(
-                                Api.UNREGISTER_BROKER,
+                client.call(
+                                KafkaApi.UNREGISTER_BROKER,
                                 0,
                                 new UnregisterBrokerRequestData(),
                                 new UnregisterBrokerResponseData())
                         .errorCode(),
                 Errors.BROKER_ID_NOT_REGISTERED);
         assertThat(
-                        client.ask(
-                                        Api.LIST_TRANSACTIONS,
+                        client.call(
+                                        KafkaApi.LIST_TRANSACTIONS,
                                         0,
                                         new ListTransactionsRequestData()
                                                 .setStateFilters(List.of("Ongoing", "Other")),
@@ -317,8 +318,8 @@ class KafkaAdminBoundariesTest {
     }
 
     private ElectLeadersResponseData elect(int type, ElectLeadersRequestData request) {
-        return client.ask(
-                Api.ELECT_LEADERS,
+        return client.call(
+                KafkaApi.ELECT_LEADERS,
                 2,
                 request.setElectionType((byte) type),
                 new ElectLeadersResponseData());
@@ -327,7 +328,7 @@ class KafkaAdminBoundariesTest {
     private List<Errors> delete(DeleteTopicState... topics) {
         var request = new DeleteTopicsRequestData().setTimeoutMs(10_000).setTopics(List.of(topics));
         return client
-                .ask(Api.DELETE_TOPICS, 6, request, new DeleteTopicsResponseData())
+                .call(KafkaApi.DELETE_TOPICS, 6, request, new DeleteTopicsResponseData())
                 .responses()
                 .stream()
                 .map(result -> Errors.forCode(result.errorCode()))
@@ -335,18 +336,19 @@ class KafkaAdminBoundariesTest {
     }
 
     private CreatableTopicResult create(String name, Map<String, String> configs) {
-        var wanted =
+        var creatable =
                 new CreatableTopic()
                         .setName(name)
                         .setNumPartitions(1)
                         .setReplicationFactor((short) 1);
         configs.forEach(
                 (key, value) ->
-                        wanted.configs()
+                        creatable
+                                .configs()
                                 .add(new CreatableTopicConfig().setName(key).setValue(value)));
         var request = new CreateTopicsRequestData();
-        request.topics().add(wanted);
-        return client.ask(Api.CREATE_TOPICS, 7, request, new CreateTopicsResponseData())
+        request.topics().add(creatable);
+        return client.call(KafkaApi.CREATE_TOPICS, 7, request, new CreateTopicsResponseData())
                 .topics()
                 .find(name);
     }
@@ -362,8 +364,8 @@ class KafkaAdminBoundariesTest {
         var request = new IncrementalAlterConfigsRequestData();
         request.resources().addAll(List.of(resources));
         return client
-                .ask(
-                        Api.INCREMENTAL_ALTER_CONFIGS,
+                .call(
+                        KafkaApi.INCREMENTAL_ALTER_CONFIGS,
                         1,
                         request,
                         new IncrementalAlterConfigsResponseData())

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestNode;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -72,11 +72,11 @@ class KafkaAdminSemanticsTest {
         var request =
                 new MetadataRequestData()
                         .setTopics(List.of(new MetadataRequestTopic().setName("operations")));
-        try (var client = new RawClient(node.node().port())) {
-            var plain = client.ask(Api.METADATA, 10, request, new MetadataResponseData());
+        try (var client = new RawKafkaClient(node.node().port())) {
+            var plain = client.call(KafkaApi.METADATA, 10, request, new MetadataResponseData());
             request.setIncludeClusterAuthorizedOperations(true)
                     .setIncludeTopicAuthorizedOperations(true);
-            var full = client.ask(Api.METADATA, 10, request, new MetadataResponseData());
+            var full = client.call(KafkaApi.METADATA, 10, request, new MetadataResponseData());
 
             assertThat(plain.clusterAuthorizedOperations()).isEqualTo(Integer.MIN_VALUE);
             assertThat(plain.topics().find("operations").topicAuthorizedOperations())
@@ -128,7 +128,7 @@ class KafkaAdminSemanticsTest {
         var bootstrap = "127.0.0.1:" + node.node().port();
         var offsets = new HashMap<TopicPartition, RecordsToDelete>();
         admin.createTopics(List.of(new NewTopic("together", 4, (short) 1))).all().get();
-        KafkaPrograms.produce(bootstrap, "together", 100, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, "together", 100, Map.of());
         for (int partition = 0; partition < 4; partition++) {
             offsets.put(
                     new TopicPartition("together", partition),
@@ -294,10 +294,10 @@ class KafkaAdminSemanticsTest {
                         .setResourceType(Type.BROKER.id())
                         .setResourceName("1")
                         .setConfigurationKeys(List.of());
-        try (var client = new RawClient(node.node().port())) {
+        try (var client = new RawKafkaClient(node.node().port())) {
             var response =
-                    client.ask(
-                            Api.DESCRIBE_CONFIGS,
+                    client.call(
+                            KafkaApi.DESCRIBE_CONFIGS,
                             4,
                             new DescribeConfigsRequestData().setResources(List.of(resource)),
                             new DescribeConfigsResponseData());

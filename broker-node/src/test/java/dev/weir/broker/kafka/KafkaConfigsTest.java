@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
@@ -46,13 +46,13 @@ class KafkaConfigsTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static String bootstrap;
     private static Admin admin;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.start(directory, Map.of("auto.create.topics.enable", "true"));
+        cluster = ThreeNodeCluster.start(directory, Map.of("auto.create.topics.enable", "true"));
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
     }
@@ -64,7 +64,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void aTopicHasItsSettingsWithTheirOrigin() throws Exception {
+    void describesTopicConfigsWithSources() throws Exception {
         var topic = topic("origins", Map.of("cleanup.policy", "compact"));
 
         var config = describe(topic);
@@ -82,7 +82,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void whatNothingObeysIsGivenBack() throws Exception {
+    void storesAndReturnsIgnoredKafkaConfigs() throws Exception {
         var topic = topic("kept", Map.of("compression.type", "lz4"));
 
         alter(topic, set("min.cleanable.dirty.ratio", "0.1"), set("segment.jitter.ms", "5"));
@@ -95,24 +95,24 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void whatWouldBeALieIsRefusedByName() throws Exception {
+    void rejectsUnsupportedOrInvalidConfigsByName() throws Exception {
         var topic = topic("honest", Map.of());
 
-        for (var lie :
+        for (var unsupported :
                 List.of(
                         set("remote.storage.enable", "true"),
                         set("unclean.leader.election.enable", "true"),
                         set("message.timestamp.type", "NoTime"),
                         set("retention.ms", "soon"),
                         set("no.such.key", "1"))) {
-            assertThatThrownBy(() -> alter(topic, lie))
+            assertThatThrownBy(() -> alter(topic, unsupported))
                     .hasCauseInstanceOf(InvalidConfigurationException.class)
-                    .hasMessageContaining(lie.configEntry().name());
+                    .hasMessageContaining(unsupported.configEntry().name());
         }
     }
 
     @Test
-    void keysAreRemovedAndListsGrowAndShrink() throws Exception {
+    void deleteAppendAndSubtractOperationsApply() throws Exception {
         var topic = topic("changed", Map.of("retention.ms", "5000"));
 
         alter(
@@ -129,7 +129,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void brokersHaveTheirSettingsUnderKafkasNames() throws Exception {
+    void describesBrokerConfigsUnderKafkaNames() throws Exception {
         var config = describe(BROKER);
 
         assertThat(config.get("node.id").value()).isEqualTo("2");
@@ -140,7 +140,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void aBrokersSettingIsChangedUnderKafkasNameUnlessItIsReadOnly() throws Exception {
+    void altersBrokerConfigByKafkaNameUnlessReadOnly() throws Exception {
         alter(BROKER, set("log.roll.ms", "86400000"));
 
         assertThat(describe(BROKER).get("log.roll.ms").value()).isEqualTo("86400000");
@@ -150,7 +150,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void throttlesThatNobodySetAreClearedWithoutError() throws Exception {
+    void deletingUnsetThrottleSucceeds() throws Exception {
         alter(
                 BROKER,
                 new AlterConfigOp(
@@ -158,7 +158,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void aTopicIsMadeByUse() throws Exception {
+    void autoCreatesTopicOnProduce() throws Exception {
         try (var producer =
                 new KafkaProducer<>(
                         Map.of("bootstrap.servers", bootstrap),
@@ -167,12 +167,12 @@ class KafkaConfigsTest {
             producer.send(new ProducerRecord<>("made-by-use", "key", "value")).get();
         }
 
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         assertThat(admin.listTopics().names().get()).contains("made-by-use");
     }
 
     @Test
-    void aFullBatchOfADefaultProducerIsTaken() throws Exception {
+    void acceptsFullBatchOfDefaultProducer() throws Exception {
         topic("full", Map.of());
 
         send("full", 1_048_576 - 100, 1_048_576);
@@ -182,7 +182,7 @@ class KafkaConfigsTest {
     }
 
     @Test
-    void aTopicMayTakeBatchesOfThirtyTwoMebibytes() throws Exception {
+    void topicCanAccept32MibBatches() throws Exception {
         topic("large", Map.of("max.message.bytes", "33554432"));
         int size = 33_500_000;
 
@@ -225,7 +225,7 @@ class KafkaConfigsTest {
 
     private static ConfigResource topic(String name, Map<String, String> configs) throws Exception {
         admin.createTopics(List.of(new NewTopic(name, 1, (short) 3).configs(configs))).all().get();
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         return new ConfigResource(Type.TOPIC, name);
     }
 
@@ -233,13 +233,13 @@ class KafkaConfigsTest {
         return new AlterConfigOp(new ConfigEntry(name, value), OpType.SET);
     }
 
-    private static void alter(ConfigResource of, AlterConfigOp... changes) throws Exception {
-        admin.incrementalAlterConfigs(Map.of(of, Arrays.asList(changes))).all().get();
-        cluster.catchUp();
+    private static void alter(ConfigResource resource, AlterConfigOp... changes) throws Exception {
+        admin.incrementalAlterConfigs(Map.of(resource, Arrays.asList(changes))).all().get();
+        cluster.awaitMetadataSync();
     }
 
-    private static Config describe(ConfigResource of) throws Exception {
+    private static Config describe(ConfigResource resource) throws Exception {
         var all = new DescribeConfigsOptions().includeSynonyms(true).includeDocumentation(true);
-        return admin.describeConfigs(List.of(of), all).all().get().get(of);
+        return admin.describeConfigs(List.of(resource), all).all().get().get(resource);
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchFormat;
 
@@ -52,7 +52,7 @@ class KafkaConnectionTest {
     private static TestNode node;
     private static int port;
 
-    private RawClient client;
+    private RawKafkaClient client;
 
     @BeforeAll
     static void start() {
@@ -70,11 +70,11 @@ class KafkaConnectionTest {
 
     @BeforeEach
     void connect() {
-        client = new RawClient(port);
+        client = new RawKafkaClient(port);
     }
 
     @AfterEach
-    void everyByteThatWasHeldIsGivenBack() throws InterruptedException {
+    void assertAllMemoryIsReleased() throws InterruptedException {
         client.close();
         long end = System.nanoTime() + 20_000_000_000L;
         while (!node.node().scrapeMetrics().contains("weir_produce_budget_used_bytes 0.0")) {
@@ -85,33 +85,34 @@ class KafkaConnectionTest {
 
     /// KIP-511.
     @Test
-    void aClientFromTheFutureIsToldWhatThereIs() {
-        var future = RawClient.frame(Api.API_VERSIONS, 4, 7, new ApiVersionsRequestData());
+    void unsupportedApiVersionsRequestReturnsSupportedVersions() {
+        var future =
+                RawKafkaClient.frame(KafkaApi.API_VERSIONS, 4, 7, new ApiVersionsRequestData());
         ByteBuffer.wrap(future).putShort(6, (short) 99);
         client.sendBytes(future);
 
-        var answer = client.receive();
+        var response = client.receive();
 
-        assertThat(answer.correlationId()).isEqualTo(7);
-        var versions = answer.as(new ApiVersionsResponseData(), Api.API_VERSIONS, 0);
+        assertThat(response.correlationId()).isEqualTo(7);
+        var versions = response.as(new ApiVersionsResponseData(), KafkaApi.API_VERSIONS, 0);
         assertThat(versions.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-        assertThat(versions.apiKeys().find(Api.API_VERSIONS.key()).maxVersion())
-                .isEqualTo(Api.API_VERSIONS.highest());
+        assertThat(versions.apiKeys().find(KafkaApi.API_VERSIONS.key()).maxVersion())
+                .isEqualTo(KafkaApi.API_VERSIONS.maxVersion());
     }
 
     /// KAFKA-18659: librdkafka would not compress otherwise.
     @Test
-    void produceSeemsToBeServedFromItsFirstVersionOn() {
+    void advertisesProduceFromVersion0ButClosesOnOldVersions() {
         var versions =
-                client.ask(
-                        Api.API_VERSIONS,
+                client.call(
+                        KafkaApi.API_VERSIONS,
                         0,
                         new ApiVersionsRequestData(),
                         new ApiVersionsResponseData());
 
-        assertThat(versions.apiKeys().find(Api.PRODUCE.key()).minVersion()).isZero();
+        assertThat(versions.apiKeys().find(KafkaApi.PRODUCE.key()).minVersion()).isZero();
 
-        var old = RawClient.frame(Api.PRODUCE, 3, 1, produceOf(Compression.NONE, "old"));
+        var old = RawKafkaClient.frame(KafkaApi.PRODUCE, 3, 1, produceOf(Compression.NONE, "old"));
         ByteBuffer.wrap(old).putShort(6, (short) 2);
         client.sendBytes(old);
 
@@ -119,7 +120,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void answersLeaveInTheOrderOfTheirRequests() {
+    void responsesAreSentInRequestOrder() {
         var packet = new ByteArrayOutputStream();
         var large = "x".repeat(300_000);
         for (int i = 0; i < 100; i++) {
@@ -129,27 +130,28 @@ class KafkaConnectionTest {
                     produceOf(
                             isSlow ? Compression.ZSTD : Compression.NONE,
                             isSlow ? large : "small " + i);
-            packet.writeBytes(RawClient.frame(Api.PRODUCE, 9, i, request));
+            packet.writeBytes(RawKafkaClient.frame(KafkaApi.PRODUCE, 9, i, request));
         }
         client.sendBytes(packet.toByteArray());
 
         long offset = -1;
         for (int i = 0; i < 100; i++) {
-            var answer = client.receive();
-            assertThat(answer.correlationId()).isEqualTo(i);
-            var told = only(answer.as(new ProduceResponseData(), Api.PRODUCE, 9));
-            assertThat(told.errorCode()).isZero();
-            assertThat(told.baseOffset()).isGreaterThan(offset);
-            offset = told.baseOffset();
+            var response = client.receive();
+            assertThat(response.correlationId()).isEqualTo(i);
+            var result = only(response.as(new ProduceResponseData(), KafkaApi.PRODUCE, 9));
+            assertThat(result.errorCode()).isZero();
+            assertThat(result.baseOffset()).isGreaterThan(offset);
+            offset = result.baseOffset();
         }
     }
 
     @Test
-    void thousandsOfRequestsInOnePacketAreAllAnswered() {
+    void respondsToThousandsOfPipelinedRequests() {
         var packet = new ByteArrayOutputStream();
         for (int i = 0; i < 5_000; i++) {
             packet.writeBytes(
-                    RawClient.frame(Api.API_VERSIONS, 0, i, new ApiVersionsRequestData()));
+                    RawKafkaClient.frame(
+                            KafkaApi.API_VERSIONS, 0, i, new ApiVersionsRequestData()));
         }
         Thread.ofVirtual().start(() -> client.sendBytes(packet.toByteArray()));
 
@@ -159,26 +161,28 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void recordsThatWantNoAnswerGetNone() {
+    void acksZeroGetsNoResponseAndClosesOnError() {
         client.send(
-                Api.PRODUCE,
+                KafkaApi.PRODUCE,
                 9,
-                RecordRequests.produce(0, TOPIC, 1, RecordRequests.batch(Compression.NONE, "a")));
+                RecordRequestFactory.produce(
+                        0, TOPIC, 1, RecordRequestFactory.batch(Compression.NONE, "a")));
 
         // The next answer is that of the next request.
-        client.ask(Api.METADATA, 12, new MetadataRequestData(), new MetadataResponseData());
+        client.call(KafkaApi.METADATA, 12, new MetadataRequestData(), new MetadataResponseData());
 
         client.send(
-                Api.PRODUCE,
+                KafkaApi.PRODUCE,
                 9,
-                RecordRequests.produce(0, TOPIC, 9, RecordRequests.batch(Compression.NONE, "a")));
+                RecordRequestFactory.produce(
+                        0, TOPIC, 9, RecordRequestFactory.batch(Compression.NONE, "a")));
         assertThat(client.isClosed()).isTrue();
     }
 
     /// KIP-110.
     @Test
     void zstdNeedsProduceVersion7ButIsFetchedWithEveryVersion() {
-        var batch = RecordRequests.batch(Compression.ZSTD, "x".repeat(1_000));
+        var batch = RecordRequestFactory.batch(Compression.ZSTD, "x".repeat(1_000));
         assertThat(produce(6, batch).errorCode())
                 .isEqualTo(Errors.UNSUPPORTED_COMPRESSION_TYPE.code());
 
@@ -192,30 +196,30 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void nobodyWritesIntoTheNodesOwnTopics() {
-        var batch = RecordRequests.batch(Compression.NONE, "mine");
-        var request = RecordRequests.produce(-1, "__consumer_offsets", 0, batch);
+    void rejectsProduceToInternalTopic() {
+        var batch = RecordRequestFactory.batch(Compression.NONE, "mine");
+        var request = RecordRequestFactory.produce(-1, "__consumer_offsets", 0, batch);
 
-        var told = only(client.ask(Api.PRODUCE, 9, request, new ProduceResponseData()));
+        var result = only(client.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData()));
 
-        assertThat(Errors.forCode(told.errorCode()))
+        assertThat(Errors.forCode(result.errorCode()))
                 .isIn(Errors.TOPIC_AUTHORIZATION_FAILED, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
     @Test
-    void rubbishInACompressedBatchIsNotStored() {
-        var batch = RecordRequests.batch(Compression.LZ4, "x".repeat(1_000));
+    void rejectsCompressedBatchWithGarbagePayload() {
+        var batch = RecordRequestFactory.batch(Compression.LZ4, "x".repeat(1_000));
         for (int i = RecordBatchFormat.HEADER_BYTES; i < batch.limit(); i++) {
             batch.put(i, (byte) 0xee);
         }
 
-        assertThat(produce(9, RecordRequests.sealed(batch)).errorCode())
+        assertThat(produce(9, RecordRequestFactory.withValidCrc(batch)).errorCode())
                 .isEqualTo(Errors.INVALID_RECORD.code());
     }
 
     @Test
-    void aBatchThatTheLineDamagedIsWorthSendingAgain() {
-        var batch = RecordRequests.batch(Compression.NONE, "value");
+    void crcMismatchReturnsRetriableCorruptMessage() {
+        var batch = RecordRequestFactory.batch(Compression.NONE, "value");
         batch.put(batch.limit() - 2, (byte) 0);
 
         assertThat(produce(9, batch).errorCode()).isEqualTo(Errors.CORRUPT_MESSAGE.code());
@@ -223,44 +227,47 @@ class KafkaConnectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"NONE", "LZ4"})
-    void aBatchWithoutItsLargestTimestampIsStoredWithIt(String codec) {
-        var sent = RecordRequests.batch(Compression.valueOf(codec), "x".repeat(1_000));
-        long newest = sent.getLong(RecordBatchFormat.MAX_TIMESTAMP_MS_AT);
-        sent.putLong(RecordBatchFormat.MAX_TIMESTAMP_MS_AT, -1);
+    void fillsInMissingMaxTimestamp(String codec) {
+        var sent = RecordRequestFactory.batch(Compression.valueOf(codec), "x".repeat(1_000));
+        long newest = sent.getLong(RecordBatchFormat.MAX_TIMESTAMP_POSITION);
+        sent.putLong(RecordBatchFormat.MAX_TIMESTAMP_POSITION, -1);
 
-        var told = produce(9, RecordRequests.sealed(sent));
+        var result = produce(9, RecordRequestFactory.withValidCrc(sent));
 
-        assertThat(told.errorCode()).isZero();
-        var stored = ((MemoryRecords) fetch(12, told.baseOffset()).records()).buffer();
-        assertThat(stored.getLong(RecordBatchFormat.MAX_TIMESTAMP_MS_AT)).isEqualTo(newest);
+        assertThat(result.errorCode()).isZero();
+        var stored = ((MemoryRecords) fetch(12, result.baseOffset()).records()).buffer();
+        assertThat(stored.getLong(RecordBatchFormat.MAX_TIMESTAMP_POSITION)).isEqualTo(newest);
     }
 
     @Test
-    void aFetchEndsWhenAPartitionCanGiveNoMore() {
+    void fetchReturnsEarlyWhenPartitionLimitIsReached() {
         long offset =
-                produce(9, RecordRequests.batch(Compression.NONE, "x".repeat(60_000))).baseOffset();
+                produce(9, RecordRequestFactory.batch(Compression.NONE, "x".repeat(60_000)))
+                        .baseOffset();
         var request =
-                RecordRequests.fetch(TOPIC, 0, offset).setMinBytes(900_000).setMaxWaitMs(60_000);
+                RecordRequestFactory.fetch(TOPIC, 0, offset)
+                        .setMinBytes(900_000)
+                        .setMaxWaitMs(60_000);
         request.topics().getFirst().partitions().getFirst().setPartitionMaxBytes(50_000);
 
-        var answer = client.ask(Api.FETCH, 12, request, new FetchResponseData());
+        var response = client.call(KafkaApi.FETCH, 12, request, new FetchResponseData());
 
-        assertThat(only(answer).records().sizeInBytes()).isGreaterThan(50_000);
+        assertThat(only(response).records().sizeInBytes()).isGreaterThan(50_000);
     }
 
     @Test
-    void aLengthThatNoRequestHasEndsTheConnection() {
+    void invalidFrameLengthClosesConnection() {
         client.sendBytes(ByteBuffer.allocate(4).putInt((1 << 28) - 1).array());
         assertThat(client.isClosed()).isTrue();
-        try (var other = new RawClient(port)) {
+        try (var other = new RawKafkaClient(port)) {
             other.sendBytes(ByteBuffer.allocate(4).putInt(3).array());
             assertThat(other.isClosed()).isTrue();
         }
     }
 
     @Test
-    void aListThatClaimsToBeLongEndsTheConnection() {
-        var frame = RawClient.frame(Api.METADATA, 1, 0, topics(1));
+    void oversizedArrayLengthClosesConnection() {
+        var frame = RawKafkaClient.frame(KafkaApi.METADATA, 1, 0, topics(1));
         // Before the one name: its length, and the number of names.
         ByteBuffer.wrap(frame).putInt(frame.length - 2 - 1 - 4, Integer.MAX_VALUE);
         client.sendBytes(frame);
@@ -269,7 +276,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void aRequestIsMadeOfBoundedlyManyParts() {
+    void rejectsRequestWithTooManyElements() {
         short version = 10;
         var cache = new ObjectSerializationCache();
         var many = topics(1_000_000);
@@ -279,13 +286,15 @@ class KafkaConnectionTest {
         assertThatThrownBy(
                         () ->
                                 new MetadataRequestData()
-                                        .read(new RequestBytes(bytes.flip(), 1 << 20), version))
+                                        .read(
+                                                new BoundedRequestReader(bytes.flip(), 1 << 20),
+                                                version))
                 .hasMessageContaining("send several");
     }
 
     @Test
-    void aRequestMayComeByteByByte() {
-        var frame = RawClient.frame(Api.METADATA, 12, 5, new MetadataRequestData());
+    void acceptsRequestSentByteByByte() {
+        var frame = RawKafkaClient.frame(KafkaApi.METADATA, 12, 5, new MetadataRequestData());
         for (byte each : frame) {
             client.sendBytes(new byte[] {each});
         }
@@ -294,11 +303,12 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void whoIsGoneInTheMiddleOfARequestLeavesNothingBehind() {
-        var frame = RawClient.frame(Api.PRODUCE, 9, 0, produceOf(Compression.NONE, "cut"));
+    void disconnectDuringRequestLeaksNoMemory() {
+        var frame =
+                RawKafkaClient.frame(KafkaApi.PRODUCE, 9, 0, produceOf(Compression.NONE, "cut"));
         for (int length = 1; length < frame.length; length += 7) {
-            try (var cut = new RawClient(port)) {
-                cut.sendBytes(Arrays.copyOf(frame, length));
+            try (var truncated = new RawKafkaClient(port)) {
+                truncated.sendBytes(Arrays.copyOf(frame, length));
             }
         }
     }
@@ -309,25 +319,25 @@ class KafkaConnectionTest {
     }
 
     private static ProduceRequestData produceOf(Compression codec, String value) {
-        return RecordRequests.produce(-1, TOPIC, 0, RecordRequests.batch(codec, value));
+        return RecordRequestFactory.produce(-1, TOPIC, 0, RecordRequestFactory.batch(codec, value));
     }
 
     private PartitionProduceResponse produce(int version, ByteBuffer batch) {
-        var request = RecordRequests.produce(-1, TOPIC, 0, batch);
-        return only(client.ask(Api.PRODUCE, version, request, new ProduceResponseData()));
+        var request = RecordRequestFactory.produce(-1, TOPIC, 0, batch);
+        return only(client.call(KafkaApi.PRODUCE, version, request, new ProduceResponseData()));
     }
 
     private PartitionData fetch(int version, long offset) {
-        var request = RecordRequests.fetch(TOPIC, 0, offset);
-        return only(client.ask(Api.FETCH, version, request, new FetchResponseData()));
+        var request = RecordRequestFactory.fetch(TOPIC, 0, offset);
+        return only(client.call(KafkaApi.FETCH, version, request, new FetchResponseData()));
     }
 
-    private static PartitionProduceResponse only(ProduceResponseData answer) {
-        var topics = List.copyOf(answer.responses());
+    private static PartitionProduceResponse only(ProduceResponseData response) {
+        var topics = List.copyOf(response.responses());
         return topics.getFirst().partitionResponses().getFirst();
     }
 
-    private static PartitionData only(FetchResponseData answer) {
-        return answer.responses().getFirst().partitions().getFirst();
+    private static PartitionData only(FetchResponseData response) {
+        return response.responses().getFirst().partitions().getFirst();
     }
 }

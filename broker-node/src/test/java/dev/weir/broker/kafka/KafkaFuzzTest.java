@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -40,7 +40,7 @@ class KafkaFuzzTest {
 
     private static final int RUNS = Integer.getInteger("weir.fuzz.runs", 20_000);
     private static final long SEED = Long.getLong("weir.fuzz.seed", 4711);
-    private static final int REQUESTS_MAX = 40;
+    private static final int MAX_REQUESTS = 40;
     private static final int CLIENTS = 4;
 
     @TempDir private static Path directory;
@@ -51,7 +51,8 @@ class KafkaFuzzTest {
     static void start() {
         node = TestNode.start(directory, Map.of());
         try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
-            client.admin().createTopic(new NewTopic(AnyFrame.TOPIC, 3, 1, Map.of()), false);
+            client.admin()
+                    .createTopic(new NewTopic(RandomRequestGenerator.TOPIC, 3, 1, Map.of()), false);
         }
     }
 
@@ -61,8 +62,8 @@ class KafkaFuzzTest {
     }
 
     @Test
-    void whateverIsSentIsAnsweredOrEndsItsConnection() throws Exception {
-        var served = served();
+    void randomRequestsGetResponseOrCloseConnection() throws Exception {
+        var served = servedApis();
         var seeds = new AtomicLong(SEED);
         var sent = new AtomicInteger();
         try (var clients = Executors.newFixedThreadPool(CLIENTS)) {
@@ -72,7 +73,8 @@ class KafkaFuzzTest {
                         clients.submit(
                                 () -> {
                                     while (sent.get() < RUNS) {
-                                        sent.addAndGet(pass(served, seeds.getAndIncrement()));
+                                        sent.addAndGet(
+                                                sendRequests(served, seeds.getAndIncrement()));
                                     }
                                 }));
             }
@@ -80,58 +82,63 @@ class KafkaFuzzTest {
                 each.get();
             }
         }
-        nothingStays("seeds " + SEED + " to " + seeds);
+        assertNoLeaks("seeds " + SEED + " to " + seeds);
     }
 
     /// The same seed sends the same.
     ///
     /// @return how many requests
-    private static int pass(List<Api> served, long seed) {
+    private static int sendRequests(List<KafkaApi> served, long seed) {
         var random = new SplittableRandom(seed);
-        var frames = new AnyFrame(random);
+        var frames = new RandomRequestGenerator(random);
         var bytes = new ByteArrayOutputStream();
-        int count = random.nextInt(1, REQUESTS_MAX);
+        int count = random.nextInt(1, MAX_REQUESTS);
         for (int i = 0; i < count; i++) {
             bytes.writeBytes(frames.next(served.get(random.nextInt(served.size())), i));
         }
-        pass(bytes.toByteArray(), random, "seed " + seed);
+        sendRequests(bytes.toByteArray(), random, "seed " + seed);
         return count;
     }
 
     @Test
-    void whatOnceFoundAFaultFindsNone() throws IOException {
+    void recordedRegressionInputsCauseNoFailure() throws IOException {
         try (var lines = KafkaFuzzTest.class.getResourceAsStream("/kafka-fuzz.txt")) {
             for (var line : new String(lines.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
                 if (!line.isBlank() && !line.startsWith("#")) {
-                    pass(HexFormat.of().parseHex(line.strip()), new SplittableRandom(1), line);
+                    sendRequests(
+                            HexFormat.of().parseHex(line.strip()), new SplittableRandom(1), line);
                 }
             }
         }
-        nothingStays("the kept ones");
+        assertNoLeaks("the kept ones");
     }
 
     /// All that does not change the cluster beyond this topic.
-    private static List<Api> served() {
-        try (var client = new RawClient(node.node().port())) {
+    private static List<KafkaApi> servedApis() {
+        try (var client = new RawKafkaClient(node.node().port())) {
             return client
-                    .ask(
-                            Api.API_VERSIONS,
+                    .call(
+                            KafkaApi.API_VERSIONS,
                             0,
                             new ApiVersionsRequestData(),
                             new ApiVersionsResponseData())
                     .apiKeys()
                     .stream()
-                    .flatMap(key -> Api.find(key.apiKey()).stream())
-                    .filter(api -> api != Api.DELETE_TOPICS && api != Api.UNREGISTER_BROKER)
+                    .flatMap(key -> KafkaApi.find(key.apiKey()).stream())
+                    .filter(
+                            api ->
+                                    api != KafkaApi.DELETE_TOPICS
+                                            && api != KafkaApi.UNREGISTER_BROKER)
                     .toList();
         }
     }
 
     /// Sends it in pieces, and reads until the last answer or the end.
-    private static void pass(byte[] bytes, SplittableRandom random, String what) {
+    private static void sendRequests(byte[] bytes, SplittableRandom random, String description) {
         int last = Integer.MAX_VALUE;
-        var end = RawClient.frame(Api.API_VERSIONS, 0, last, new ApiVersionsRequestData());
-        try (var client = new RawClient(node.node().port())) {
+        var end =
+                RawKafkaClient.frame(KafkaApi.API_VERSIONS, 0, last, new ApiVersionsRequestData());
+        try (var client = new RawKafkaClient(node.node().port())) {
             try {
                 int from = 0;
                 for (int pieces = random.nextInt(4); pieces > 0 && from < bytes.length; pieces--) {
@@ -144,13 +151,13 @@ class KafkaFuzzTest {
             } catch (UncheckedIOException _) {
                 // The node has ended it already.
             }
-            assertThat(client.readsUpTo(last)).as(what).isTrue();
+            assertThat(client.readUntil(last)).as(description).isTrue();
         } catch (AssertionError e) {
-            throw new AssertionError(what + ": " + HexFormat.of().formatHex(bytes), e);
+            throw new AssertionError(description + ": " + HexFormat.of().formatHex(bytes), e);
         }
     }
 
-    private static void nothingStays(String what) {
+    private static void assertNoLeaks(String description) {
         long end = System.nanoTime() + 10_000_000_000L;
         var wrong = new ArrayList<String>();
         do {
@@ -166,6 +173,6 @@ class KafkaFuzzTest {
                 }
             }
         } while (!wrong.isEmpty() && System.nanoTime() < end);
-        assertThat(wrong).as(what).isEmpty();
+        assertThat(wrong).as(description).isEmpty();
     }
 }

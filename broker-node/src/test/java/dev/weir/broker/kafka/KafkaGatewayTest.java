@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
@@ -30,16 +30,16 @@ class KafkaGatewayTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
-    private static PortForward port;
+    private static ThreeNodeCluster cluster;
+    private static PortForwarder port;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() throws IOException {
         bootstrap = "127.0.0.1:" + TestNode.freePort();
-        cluster = ThreeNodes.start(directory, Map.of("kafka.advertised.address", bootstrap));
-        port = PortForward.open(bootstrap, cluster.node(2).port());
+        cluster = ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", bootstrap));
+        port = PortForwarder.open(bootstrap, cluster.node(2).port());
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 
@@ -51,12 +51,12 @@ class KafkaGatewayTest {
     }
 
     @Test
-    void oneAddressIsEnoughForWhatAllNodesLead() throws Exception {
+    void singleAddressServesPartitionsOfAllLeaders() throws Exception {
         client.admin().createTopic(new NewTopic("spread", 6, 3, Map.of()), false);
 
-        KafkaPrograms.produce(bootstrap, "spread", 2_000, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, "spread", 2_000, Map.of());
 
-        assertThat(KafkaPrograms.consume(bootstrap, "spread", 6, 2_000)).hasSize(2_000);
+        assertThat(KafkaClientTestUtils.consume(bootstrap, "spread", 6, 2_000)).hasSize(2_000);
         try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
             var partitions =
                     IntStream.range(0, 6).mapToObj(n -> new TopicPartition("spread", n)).toList();
@@ -69,10 +69,10 @@ class KafkaGatewayTest {
     @Test
     void consumerWithRackResetsOffsetThatIsOutOfRange() throws Exception {
         client.admin().createTopic(new NewTopic("rack-reset", 1, 3, Map.of()), false);
-        KafkaPrograms.produce(bootstrap, "rack-reset", 10, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, "rack-reset", 10, Map.of());
 
         for (var rack : List.of("rack-1", "rack-2", "rack-3")) {
-            assertThat(KafkaPrograms.firstOffsetRead(bootstrap, "rack-reset", rack, 1_000))
+            assertThat(KafkaClientTestUtils.firstOffsetRead(bootstrap, "rack-reset", rack, 1_000))
                     .isZero();
         }
     }
@@ -91,14 +91,14 @@ class KafkaGatewayTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void groupsAreReadAndLookedAtThroughOneAddress(String protocol) throws Exception {
+    void groupsConsumeAndAreListedThroughSingleAddress(String protocol) throws Exception {
         var topic = "grouped-" + protocol;
         client.admin().createTopic(new NewTopic(topic, 4, 3, Map.of()), false);
-        KafkaPrograms.produce(bootstrap, topic, 500, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, topic, 500, Map.of());
 
         var groups = List.of("first-" + protocol, "second-" + protocol, "third-" + protocol);
         for (var group : groups) {
-            assertThat(KafkaPrograms.consumeInGroup(bootstrap, topic, group, protocol, 500))
+            assertThat(KafkaClientTestUtils.consumeInGroup(bootstrap, topic, group, protocol, 500))
                     .hasSize(500);
         }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -56,7 +56,7 @@ class KafkaGroupBoundariesTest {
 
     private static TestNode node;
 
-    private RawClient client;
+    private RawKafkaClient client;
     private String topic;
 
     @BeforeAll
@@ -78,7 +78,7 @@ class KafkaGroupBoundariesTest {
 
     @BeforeEach
     void connect(TestInfo test) {
-        client = new RawClient(node.node().port());
+        client = new RawKafkaClient(node.node().port());
         topic = test.getTestMethod().orElseThrow().getName();
         try (var weir = WeirClient.connect("127.0.0.1:" + node.node().port())) {
             weir.admin().createTopic(new NewTopic(topic, 1, 1, Map.of()), false);
@@ -166,13 +166,13 @@ class KafkaGroupBoundariesTest {
                                 .setName(topic)
                                 .setPartitions(List.of(new OffsetDeleteRequestPartition())));
         assertError(
-                client.ask(Api.OFFSET_DELETE, 0, offsets, new OffsetDeleteResponseData())
+                client.call(KafkaApi.OFFSET_DELETE, 0, offsets, new OffsetDeleteResponseData())
                         .errorCode(),
                 Errors.NONE);
 
         assertThat(
-                        client.ask(
-                                        Api.LIST_GROUPS,
+                        client.call(
+                                        KafkaApi.LIST_GROUPS,
                                         5,
                                         new ListGroupsRequestData(),
                                         new ListGroupsResponseData())
@@ -192,10 +192,10 @@ class KafkaGroupBoundariesTest {
                         .setRebalanceTimeoutMs(1)
                         .setProtocolType("test");
         join.protocols().add(new JoinGroupRequestProtocol().setName("range"));
-        var idRequired = client.ask(Api.JOIN_GROUP, 9, join, new JoinGroupResponseData());
+        var idRequired = client.call(KafkaApi.JOIN_GROUP, 9, join, new JoinGroupResponseData());
         var joined =
-                client.ask(
-                        Api.JOIN_GROUP,
+                client.call(
+                        KafkaApi.JOIN_GROUP,
                         9,
                         join.setMemberId(idRequired.memberId()).setRebalanceTimeoutMs(60_000),
                         new JoinGroupResponseData());
@@ -207,11 +207,12 @@ class KafkaGroupBoundariesTest {
 
         assertThat(idRequired.protocolName()).isNull();
         assertError(
-                client.ask(Api.HEARTBEAT, 4, heartbeat, new HeartbeatResponseData()).errorCode(),
+                client.call(KafkaApi.HEARTBEAT, 4, heartbeat, new HeartbeatResponseData())
+                        .errorCode(),
                 Errors.NONE);
         assertError(
-                client.ask(
-                                Api.HEARTBEAT,
+                client.call(
+                                KafkaApi.HEARTBEAT,
                                 4,
                                 heartbeat.setGroupInstanceId("other"),
                                 new HeartbeatResponseData())
@@ -229,7 +230,7 @@ class KafkaGroupBoundariesTest {
                         .setRebalanceTimeoutMs(60_000)
                         .setProtocolType("test");
         join.protocols().add(new JoinGroupRequestProtocol().setName("range"));
-        client.ask(Api.JOIN_GROUP, 9, join, new JoinGroupResponseData());
+        client.call(KafkaApi.JOIN_GROUP, 9, join, new JoinGroupResponseData());
         var leave =
                 new LeaveGroupRequestData()
                         .setGroupId(topic)
@@ -240,7 +241,7 @@ class KafkaGroupBoundariesTest {
                                                 .setGroupInstanceId("instance")));
 
         assertError(
-                client.ask(Api.LEAVE_GROUP, 5, leave, new LeaveGroupResponseData())
+                client.call(KafkaApi.LEAVE_GROUP, 5, leave, new LeaveGroupResponseData())
                         .members()
                         .getFirst()
                         .errorCode(),
@@ -258,8 +259,11 @@ class KafkaGroupBoundariesTest {
 
     private ConsumerGroupHeartbeatResponseData heartbeat(
             ConsumerGroupHeartbeatRequestData request) {
-        return client.ask(
-                Api.CONSUMER_GROUP_HEARTBEAT, 1, request, new ConsumerGroupHeartbeatResponseData());
+        return client.call(
+                KafkaApi.CONSUMER_GROUP_HEARTBEAT,
+                1,
+                request,
+                new ConsumerGroupHeartbeatResponseData());
     }
 
     private short fetchOffsets(String memberId, int epoch) {
@@ -268,8 +272,8 @@ class KafkaGroupBoundariesTest {
                         .setGroupId(topic)
                         .setMemberId(memberId)
                         .setMemberEpoch(epoch);
-        return client.ask(
-                        Api.OFFSET_FETCH,
+        return client.call(
+                        KafkaApi.OFFSET_FETCH,
                         9,
                         new OffsetFetchRequestData().setGroups(List.of(group)),
                         new OffsetFetchResponseData())
@@ -290,7 +294,7 @@ class KafkaGroupBoundariesTest {
                                         new OffsetCommitRequestTopic()
                                                 .setName(name)
                                                 .setPartitions(List.of(offset))));
-        return client.ask(Api.OFFSET_COMMIT, version, request, new OffsetCommitResponseData())
+        return client.call(KafkaApi.OFFSET_COMMIT, version, request, new OffsetCommitResponseData())
                 .topics()
                 .getFirst()
                 .partitions()
@@ -301,7 +305,7 @@ class KafkaGroupBoundariesTest {
     private List<Errors> deleteTwice() {
         var request = new DeleteGroupsRequestData().setGroupsNames(List.of(topic, topic));
         return client
-                .ask(Api.DELETE_GROUPS, 2, request, new DeleteGroupsResponseData())
+                .call(KafkaApi.DELETE_GROUPS, 2, request, new DeleteGroupsResponseData())
                 .results()
                 .stream()
                 .map(result -> Errors.forCode(result.errorCode()))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestNode;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -101,9 +101,10 @@ class KafkaGroupRequestsTest {
         admin.alterConsumerGroupOffsets(group, Map.of(FIRST, new OffsetAndMetadata(1))).all().get();
     }
 
-    private static <T extends ApiMessage> T ask(Api api, int version, ApiMessage request, T empty) {
-        try (var client = new RawClient(port)) {
-            return client.ask(api, version, request, empty);
+    private static <T extends ApiMessage> T call(
+            KafkaApi api, int version, ApiMessage request, T empty) {
+        try (var client = new RawKafkaClient(port)) {
+            return client.call(api, version, request, empty);
         }
     }
 
@@ -118,14 +119,15 @@ class KafkaGroupRequestsTest {
     }
 
     private static Errors commit(int version, OffsetCommitRequestData request) {
-        var response = ask(Api.OFFSET_COMMIT, version, request, new OffsetCommitResponseData());
+        var response =
+                call(KafkaApi.OFFSET_COMMIT, version, request, new OffsetCommitResponseData());
         return Errors.forCode(response.topics().getFirst().partitions().getFirst().errorCode());
     }
 
     private static long committed(String group) {
         var topic = new OffsetFetchRequestTopic().setName(TOPIC).setPartitionIndexes(List.of(0));
         var request = new OffsetFetchRequestData().setGroupId(group).setTopics(List.of(topic));
-        var response = ask(Api.OFFSET_FETCH, 5, request, new OffsetFetchResponseData());
+        var response = call(KafkaApi.OFFSET_FETCH, 5, request, new OffsetFetchResponseData());
         return response.topics().getFirst().partitions().getFirst().committedOffset();
     }
 
@@ -137,8 +139,11 @@ class KafkaGroupRequestsTest {
                         .setRebalanceTimeoutMs(60_000)
                         .setSubscribedTopicNames(List.of(topic))
                         .setTopicPartitions(List.of());
-        return ask(
-                Api.CONSUMER_GROUP_HEARTBEAT, 1, request, new ConsumerGroupHeartbeatResponseData());
+        return call(
+                KafkaApi.CONSUMER_GROUP_HEARTBEAT,
+                1,
+                request,
+                new ConsumerGroupHeartbeatResponseData());
     }
 
     private static Errors leave(String group, String memberId) {
@@ -148,8 +153,8 @@ class KafkaGroupRequestsTest {
                         .setMemberId(memberId)
                         .setMemberEpoch(-1);
         return Errors.forCode(
-                ask(
-                                Api.CONSUMER_GROUP_HEARTBEAT,
+                call(
+                                KafkaApi.CONSUMER_GROUP_HEARTBEAT,
                                 1,
                                 request,
                                 new ConsumerGroupHeartbeatResponseData())
@@ -235,12 +240,14 @@ class KafkaGroupRequestsTest {
         var request = new OffsetDeleteRequestData().setGroupId(group);
         request.topics()
                 .add(new OffsetDeleteRequestTopic().setName(TOPIC).setPartitions(partitions));
-        assertThat(ask(Api.OFFSET_DELETE, 0, request, new OffsetDeleteResponseData()).errorCode())
+        assertThat(
+                        call(KafkaApi.OFFSET_DELETE, 0, request, new OffsetDeleteResponseData())
+                                .errorCode())
                 .isEqualTo(Errors.GROUP_ID_NOT_FOUND.code());
         commitAsAdmin(group);
 
         var results =
-                ask(Api.OFFSET_DELETE, 0, request, new OffsetDeleteResponseData())
+                call(KafkaApi.OFFSET_DELETE, 0, request, new OffsetDeleteResponseData())
                         .topics()
                         .find(TOPIC)
                         .partitions();
@@ -271,14 +278,14 @@ class KafkaGroupRequestsTest {
 
         for (boolean isRequested : new boolean[] {true, false}) {
             var first =
-                    ask(
-                            Api.DESCRIBE_GROUPS,
+                    call(
+                            KafkaApi.DESCRIBE_GROUPS,
                             6,
                             classic.setIncludeAuthorizedOperations(isRequested),
                             new DescribeGroupsResponseData());
             var second =
-                    ask(
-                            Api.CONSUMER_GROUP_DESCRIBE,
+                    call(
+                            KafkaApi.CONSUMER_GROUP_DESCRIBE,
                             1,
                             modern.setIncludeAuthorizedOperations(isRequested),
                             new ConsumerGroupDescribeResponseData());
@@ -380,7 +387,7 @@ class KafkaGroupRequestsTest {
         var request = new AlterConfigsRequestData();
         request.resources().add(resource);
 
-        var response = ask(Api.ALTER_CONFIGS, 2, request, new AlterConfigsResponseData());
+        var response = call(KafkaApi.ALTER_CONFIGS, 2, request, new AlterConfigsResponseData());
 
         assertThat(response.responses().getFirst().errorCode()).isZero();
         assertThat(configOf(group).entries())

@@ -4,10 +4,10 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -51,18 +51,18 @@ import java.util.regex.Pattern;
 /// Kafka's own consumers and admin client, in groups on three real nodes.
 class KafkaGroupsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int PARTITIONS = 4;
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.start(directory, Map.of());
+        cluster = ThreeNodeCluster.start(directory, Map.of());
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
     }
@@ -101,9 +101,9 @@ class KafkaGroupsTest {
     private static void pollUntil(
             List<Consumer<String, String>> consumers,
             List<String> read,
-            java.util.function.BooleanSupplier isSo) {
-        long end = System.nanoTime() + PATIENCE.toNanos();
-        while (!isSo.getAsBoolean()) {
+            java.util.function.BooleanSupplier condition) {
+        long end = System.nanoTime() + TIMEOUT.toNanos();
+        while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime()).as("in time; read " + read.size()).isLessThan(end);
             for (var each : consumers) {
                 each.poll(Duration.ofMillis(50)).forEach(record -> read.add(record.value()));
@@ -138,12 +138,15 @@ class KafkaGroupsTest {
         var fetched = new ArrayList<Errors>();
         var deleted = new ArrayList<Errors>();
         for (int node = 1; node <= 3; node++) {
-            try (var raw = new RawClient(cluster.node(node).port())) {
-                raw.ask(Api.OFFSET_FETCH, 1, fetch, new OffsetFetchResponseData()).topics().stream()
+            try (var raw = new RawKafkaClient(cluster.node(node).port())) {
+                raw
+                        .call(KafkaApi.OFFSET_FETCH, 1, fetch, new OffsetFetchResponseData())
+                        .topics()
+                        .stream()
                         .flatMap(topic -> topic.partitions().stream())
                         .forEach(partition -> fetched.add(Errors.forCode(partition.errorCode())));
                 var response =
-                        raw.ask(Api.OFFSET_DELETE, 0, delete, new OffsetDeleteResponseData());
+                        raw.call(KafkaApi.OFFSET_DELETE, 0, delete, new OffsetDeleteResponseData());
                 deleted.add(Errors.forCode(response.errorCode()));
             }
         }
@@ -156,7 +159,7 @@ class KafkaGroupsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void membersShareATopicAndTheNextOneGoesOnWhereTheyStopped(String protocol) throws Exception {
+    void membersShareTopicAndNextMemberResumesFromCommits(String protocol) throws Exception {
         var topic = "shared-" + protocol;
         fill(topic, 0, 1_000);
         var read = new ArrayList<String>();
@@ -186,7 +189,7 @@ class KafkaGroupsTest {
     }
 
     @Test
-    void aMemberFindsTopicsByTheirPattern() throws Exception {
+    void subscribesToTopicsByPattern() throws Exception {
         fill("pattern-a", 0, 10);
         fill("pattern-b", 0, 10);
         var read = new ArrayList<String>();
@@ -216,7 +219,7 @@ class KafkaGroupsTest {
     }
 
     @Test
-    void whatIsCommittedComesBackWithItsWords() throws Exception {
+    void committedOffsetKeepsMetadataAndEpoch() throws Exception {
         fill("words", 0, 10);
         var partition = new TopicPartition("words", 1);
         var committed = new OffsetAndMetadata(2, Optional.of(0), "my words");
@@ -232,7 +235,7 @@ class KafkaGroupsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void adminsSeeAGroupAndForgetIt(String protocol) throws Exception {
+    void adminDescribesAltersAndDeletesGroup(String protocol) throws Exception {
         var topic = "admin-" + protocol;
         fill(topic, 0, 100);
         var read = new ArrayList<String>();

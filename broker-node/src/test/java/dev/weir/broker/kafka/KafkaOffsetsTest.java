@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -74,7 +74,7 @@ class KafkaOffsetsTest {
     }
 
     @Test
-    void aTimeAfterAllRecordsHasNoOffset() {
+    void timestampAfterAllRecordsReturnsNoOffset() {
         try (var consumer =
                 new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             var found =
@@ -92,7 +92,7 @@ class KafkaOffsetsTest {
     }
 
     @Test
-    void theRecordWithTheNewestTimestampIsFound() throws Exception {
+    void maxTimestampFindsRecordWithLargestTimestamp() throws Exception {
         try (var admin = Admin.create(config)) {
             var newest =
                     admin.listOffsets(
@@ -111,7 +111,7 @@ class KafkaOffsetsTest {
     }
 
     @Test
-    void tiersHaveNoBounds() {
+    void tieredStorageTimestampsReturnNoOffset() {
         for (long tier : new long[] {-5, -6}) {
             assertThat(offset(epoch, tier).errorCode()).isZero();
             assertThat(offset(epoch, tier).offset()).isEqualTo(-1);
@@ -122,7 +122,7 @@ class KafkaOffsetsTest {
     }
 
     @Test
-    void whoKnowsAnotherEpochHearsWhichSideIsBehind() {
+    void mismatchedLeaderEpochReturnsUnknownOrFencedError() {
         assertThat(offset(epoch + 1, -1).errorCode()).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH.code());
         assertThat(end(epoch + 1, epoch).errorCode()).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH.code());
         if (epoch > 0) {
@@ -133,7 +133,7 @@ class KafkaOffsetsTest {
     }
 
     @Test
-    void anEpochEndsWhereItsRecordsDo() {
+    void offsetForLeaderEpochReturnsEndOfEpoch() {
         assertThat(end(-1, epoch).endOffset()).isEqualTo(5);
         assertThat(end(-1, epoch).leaderEpoch()).isEqualTo(epoch);
         assertThat(end(-1, epoch + 1).endOffset()).isEqualTo(-1);
@@ -154,8 +154,8 @@ class KafkaOffsetsTest {
                                         new ListOffsetsTopic()
                                                 .setName(RECORDS.topic())
                                                 .setPartitions(List.of(partition))));
-        try (var client = new RawClient(node.node().port())) {
-            return client.ask(Api.LIST_OFFSETS, 11, request, new ListOffsetsResponseData())
+        try (var client = new RawKafkaClient(node.node().port())) {
+            return client.call(KafkaApi.LIST_OFFSETS, 11, request, new ListOffsetsResponseData())
                     .topics()
                     .getFirst()
                     .partitions()
@@ -163,7 +163,7 @@ class KafkaOffsetsTest {
         }
     }
 
-    private static EpochEndOffset end(int currentEpoch, int asked) {
+    private static EpochEndOffset end(int currentEpoch, int requestedEpoch) {
         var topic =
                 new OffsetForLeaderTopic()
                         .setTopic(RECORDS.topic())
@@ -172,12 +172,12 @@ class KafkaOffsetsTest {
                                         new OffsetForLeaderPartition()
                                                 .setPartition(0)
                                                 .setCurrentLeaderEpoch(currentEpoch)
-                                                .setLeaderEpoch(asked)));
+                                                .setLeaderEpoch(requestedEpoch)));
         var request = new OffsetForLeaderEpochRequestData();
         request.topics().add(topic);
-        try (var client = new RawClient(node.node().port())) {
-            return client.ask(
-                            Api.OFFSET_FOR_LEADER_EPOCH,
+        try (var client = new RawKafkaClient(node.node().port())) {
+            return client.call(
+                            KafkaApi.OFFSET_FOR_LEADER_EPOCH,
                             4,
                             request,
                             new OffsetForLeaderEpochResponseData())

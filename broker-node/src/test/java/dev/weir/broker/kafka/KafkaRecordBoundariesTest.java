@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
@@ -54,7 +54,7 @@ class KafkaRecordBoundariesTest {
 
     private static TestNode node;
 
-    private RawClient client;
+    private RawKafkaClient client;
     private String topic;
 
     @BeforeAll
@@ -69,7 +69,7 @@ class KafkaRecordBoundariesTest {
 
     @BeforeEach
     void connect(TestInfo test) {
-        client = new RawClient(node.node().port());
+        client = new RawKafkaClient(node.node().port());
         topic = test.getTestMethod().orElseThrow().getName();
         try (var weir = WeirClient.connect("127.0.0.1:" + node.node().port())) {
             weir.admin().createTopic(new NewTopic(topic, 1, 1, Map.of()), false);
@@ -94,18 +94,20 @@ class KafkaRecordBoundariesTest {
     @Test
     void produceRejectsMalformedBatchesWithKafkasErrors() {
         assertError(
-                produce(topic, 0, batch().put(RecordBatchFormat.MAGIC_AT, (byte) 1)).errorCode(),
+                produce(topic, 0, batch().put(RecordBatchFormat.MAGIC_POSITION, (byte) 1))
+                        .errorCode(),
                 Errors.INVALID_RECORD);
         assertError(
-                produce(topic, 0, batch().put(RecordBatchFormat.MAGIC_AT, (byte) 3)).errorCode(),
+                produce(topic, 0, batch().put(RecordBatchFormat.MAGIC_POSITION, (byte) 3))
+                        .errorCode(),
                 Errors.CORRUPT_MESSAGE);
         assertError(
                 produce(topic, 0, batch().putInt(Long.BYTES, -1)).errorCode(),
                 Errors.CORRUPT_MESSAGE);
         assertError(produce(topic, 0, batch().putLong(0, 7)).errorCode(), Errors.INVALID_RECORD);
         var transactional =
-                RecordRequests.sealed(
-                        batch().putShort(RecordBatchFormat.ATTRIBUTES_AT, (short) 0x10));
+                RecordRequestFactory.withValidCrc(
+                        batch().putShort(RecordBatchFormat.ATTRIBUTES_POSITION, (short) 0x10));
         assertError(
                 produce(topic, 0, transactional).errorCode(),
                 Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -140,10 +142,10 @@ class KafkaRecordBoundariesTest {
 
     @Test
     void produceOmitsTopicsWithoutPartitions() {
-        var request = RecordRequests.produce(1, topic, 0, batch());
+        var request = RecordRequestFactory.produce(1, topic, 0, batch());
         request.topicData().forEach(each -> each.setPartitionData(List.of()));
 
-        assertThat(client.ask(Api.PRODUCE, 9, request, new ProduceResponseData()).responses())
+        assertThat(client.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData()).responses())
                 .isEmpty();
     }
 
@@ -152,7 +154,7 @@ class KafkaRecordBoundariesTest {
         produce(topic, 0, batch());
 
         var partition =
-                fetch(12, RecordRequests.fetch(topic, 0, 9))
+                fetch(12, RecordRequestFactory.fetch(topic, 0, 9))
                         .responses()
                         .getFirst()
                         .partitions()
@@ -177,11 +179,11 @@ class KafkaRecordBoundariesTest {
         produce(second, 0, batch());
         var topics =
                 Stream.of(topic, second, "unknown")
-                        .map(name -> RecordRequests.fetch(name, 0, 0).topics().getFirst())
+                        .map(name -> RecordRequestFactory.fetch(name, 0, 0).topics().getFirst())
                         .toList();
 
         var response =
-                fetch(12, RecordRequests.fetch(topic, 0, 0).setTopics(topics).setMaxBytes(1));
+                fetch(12, RecordRequestFactory.fetch(topic, 0, 0).setTopics(topics).setMaxBytes(1));
 
         assertThat(response.responses())
                 .map(each -> each.partitions().getFirst())
@@ -192,7 +194,11 @@ class KafkaRecordBoundariesTest {
     @Test
     void fetchSessionEndsWhenItsLastPartitionIsRemoved() {
         int session =
-                fetch(12, RecordRequests.fetch(topic, 0, 0).setMaxWaitMs(0).setSessionEpoch(0))
+                fetch(
+                                12,
+                                RecordRequestFactory.fetch(topic, 0, 0)
+                                        .setMaxWaitMs(0)
+                                        .setSessionEpoch(0))
                         .sessionId();
         var removal =
                 new FetchRequestData()
@@ -247,8 +253,8 @@ class KafkaRecordBoundariesTest {
                                                         .setLeaderEpoch(-1))));
 
         var response =
-                client.ask(
-                        Api.OFFSET_FOR_LEADER_EPOCH,
+                client.call(
+                        KafkaApi.OFFSET_FOR_LEADER_EPOCH,
                         4,
                         request,
                         new OffsetForLeaderEpochResponseData());
@@ -261,14 +267,14 @@ class KafkaRecordBoundariesTest {
         var request = new InitProducerIdRequestData().setTransactionalId(null).setProducerId(0);
 
         assertError(
-                client.ask(Api.INIT_PRODUCER_ID, 4, request, new InitProducerIdResponseData())
+                client.call(KafkaApi.INIT_PRODUCER_ID, 4, request, new InitProducerIdResponseData())
                         .errorCode(),
                 Errors.INVALID_REQUEST);
     }
 
     @Test
     void deleteRecordsUsesTheLastEntryForAPartition() {
-        produce(topic, 0, RecordRequests.batch(Compression.NONE, "a", "b"));
+        produce(topic, 0, RecordRequestFactory.batch(Compression.NONE, "a", "b"));
         var partitions =
                 List.of(
                         new DeleteRecordsPartition().setOffset(2),
@@ -282,7 +288,8 @@ class KafkaRecordBoundariesTest {
                                                 .setName(topic)
                                                 .setPartitions(partitions)));
 
-        var response = client.ask(Api.DELETE_RECORDS, 2, request, new DeleteRecordsResponseData());
+        var response =
+                client.call(KafkaApi.DELETE_RECORDS, 2, request, new DeleteRecordsResponseData());
 
         assertThat(response.topics().find(topic).partitions())
                 .extracting(DeleteRecordsPartitionResult::lowWatermark)
@@ -290,14 +297,14 @@ class KafkaRecordBoundariesTest {
     }
 
     private static ByteBuffer batch() {
-        return RecordRequests.batch(Compression.NONE, "value");
+        return RecordRequestFactory.batch(Compression.NONE, "value");
     }
 
     private PartitionProduceResponse produce(String name, int partition, ByteBuffer batch) {
-        return client.ask(
-                        Api.PRODUCE,
+        return client.call(
+                        KafkaApi.PRODUCE,
                         9,
-                        RecordRequests.produce(-1, name, partition, batch),
+                        RecordRequestFactory.produce(-1, name, partition, batch),
                         new ProduceResponseData())
                 .responses()
                 .iterator()
@@ -307,7 +314,7 @@ class KafkaRecordBoundariesTest {
     }
 
     private FetchResponseData fetch(int version, FetchRequestData request) {
-        return client.ask(Api.FETCH, version, request, new FetchResponseData());
+        return client.call(KafkaApi.FETCH, version, request, new FetchResponseData());
     }
 
     private static ListOffsetsPartition at(long timestamp) {
@@ -325,7 +332,7 @@ class KafkaRecordBoundariesTest {
                                                 .setName(name)
                                                 .setPartitions(List.of(partitions))));
         var results =
-                client.ask(Api.LIST_OFFSETS, version, request, new ListOffsetsResponseData())
+                client.call(KafkaApi.LIST_OFFSETS, version, request, new ListOffsetsResponseData())
                         .topics()
                         .getFirst()
                         .partitions();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
@@ -54,13 +54,13 @@ class KafkaRecordSemanticsTest {
 
     private static TestNode node;
     private static WeirClient weir;
-    private static RawClient client;
+    private static RawKafkaClient client;
 
     @BeforeAll
     static void start() {
         node = TestNode.start(directory, Map.of());
         weir = WeirClient.connect("127.0.0.1:" + node.node().port());
-        client = new RawClient(node.node().port());
+        client = new RawKafkaClient(node.node().port());
     }
 
     @AfterAll
@@ -78,7 +78,7 @@ class KafkaRecordSemanticsTest {
                 new MetadataRequestData()
                         .setTopics(List.of(new MetadataRequestTopic().setTopicId(id)));
 
-        var response = client.ask(Api.METADATA, version, request, new MetadataResponseData());
+        var response = client.call(KafkaApi.METADATA, version, request, new MetadataResponseData());
 
         var topic = response.topics().iterator().next();
         assertThat(topic.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
@@ -103,11 +103,11 @@ class KafkaRecordSemanticsTest {
     @CsvSource({"-1, 0, -1", "-5, 0, -1", "1000, 5000, 1000", "1000, 9223372036854775807, 1000"})
     void produceCorrectsMaxTimestamp(long timestampMs, long sentMaxMs, long storedMaxMs) {
         var topic = topic(Map.of());
-        var batch = RecordRequests.batch(Compression.NONE, "value");
-        batch.putLong(RecordBatchFormat.BASE_TIMESTAMP_MS_AT, timestampMs);
-        batch.putLong(RecordBatchFormat.MAX_TIMESTAMP_MS_AT, sentMaxMs);
+        var batch = RecordRequestFactory.batch(Compression.NONE, "value");
+        batch.putLong(RecordBatchFormat.BASE_TIMESTAMP_POSITION, timestampMs);
+        batch.putLong(RecordBatchFormat.MAX_TIMESTAMP_POSITION, sentMaxMs);
 
-        assertThat(produce(topic, RecordRequests.sealed(batch)).errorCode()).isZero();
+        assertThat(produce(topic, RecordRequestFactory.withValidCrc(batch)).errorCode()).isZero();
 
         var stored = fetch(topic, 0).batches().iterator().next();
         stored.ensureValid();
@@ -136,12 +136,13 @@ class KafkaRecordSemanticsTest {
     void recordErrorsOfOneResponseAreBounded() {
         var topic = topic(COMPACTED);
         var request =
-                RecordRequests.produce(-1, topic, 0, batch(Compression.LZ4, 7_000, _ -> false));
+                RecordRequestFactory.produce(
+                        -1, topic, 0, batch(Compression.LZ4, 7_000, _ -> false));
         var data = request.topicData().iterator().next();
         var partition = data.partitionData().getFirst();
         data.setPartitionData(List.of(partition, partition.duplicate().setIndex(1)));
 
-        var response = client.ask(Api.PRODUCE, 9, request, new ProduceResponseData());
+        var response = client.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData());
 
         assertThat(response.responses().iterator().next().partitionResponses())
                 .allMatch(result -> result.errorCode() == Errors.INVALID_RECORD.code())
@@ -173,7 +174,8 @@ class KafkaRecordSemanticsTest {
                         new ListOffsetsRequestData.ListOffsetsTopic()
                                 .setName(topic)
                                 .setPartitions(List.of(partition)));
-        var response = client.ask(Api.LIST_OFFSETS, 7, request, new ListOffsetsResponseData());
+        var response =
+                client.call(KafkaApi.LIST_OFFSETS, 7, request, new ListOffsetsResponseData());
         return response.topics().getFirst().partitions().getFirst().offset();
     }
 
@@ -186,7 +188,8 @@ class KafkaRecordSemanticsTest {
                         new DeleteRecordsRequestData.DeleteRecordsTopic()
                                 .setName(topic)
                                 .setPartitions(List.of(partition)));
-        var response = client.ask(Api.DELETE_RECORDS, 2, request, new DeleteRecordsResponseData());
+        var response =
+                client.call(KafkaApi.DELETE_RECORDS, 2, request, new DeleteRecordsResponseData());
         return response.topics().iterator().next().partitions().iterator().next().lowWatermark();
     }
 
@@ -212,7 +215,7 @@ class KafkaRecordSemanticsTest {
                         .setTransactionalId(null)
                         .setProducerId(producerId)
                         .setProducerEpoch((short) epoch);
-        return client.ask(Api.INIT_PRODUCER_ID, 4, request, new InitProducerIdResponseData());
+        return client.call(KafkaApi.INIT_PRODUCER_ID, 4, request, new InitProducerIdResponseData());
     }
 
     private static PartitionProduceResponse produce(String topic, ByteBuffer batch) {
@@ -220,14 +223,14 @@ class KafkaRecordSemanticsTest {
     }
 
     private static PartitionProduceResponse produce(int acks, String topic, ByteBuffer batch) {
-        var request = RecordRequests.produce(acks, topic, 0, batch);
-        var response = client.ask(Api.PRODUCE, 9, request, new ProduceResponseData());
+        var request = RecordRequestFactory.produce(acks, topic, 0, batch);
+        var response = client.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData());
         return response.responses().iterator().next().partitionResponses().getFirst();
     }
 
     private static MemoryRecords fetch(String topic, long offset) {
-        var request = RecordRequests.fetch(topic, 0, offset).setMaxWaitMs(10_000);
-        var response = client.ask(Api.FETCH, 12, request, new FetchResponseData());
+        var request = RecordRequestFactory.fetch(topic, 0, offset).setMaxWaitMs(10_000);
+        var response = client.call(KafkaApi.FETCH, 12, request, new FetchResponseData());
         return (MemoryRecords) response.responses().getFirst().partitions().getFirst().records();
     }
 }

@@ -3,12 +3,12 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -36,17 +36,17 @@ import java.util.stream.IntStream;
 /// Kafka's own producer and consumer on three real nodes.
 class KafkaRecordsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.start(directory, Map.of());
+        cluster = ThreeNodeCluster.start(directory, Map.of());
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
     }
@@ -59,24 +59,25 @@ class KafkaRecordsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-    void whatKafkasProducerWritesItsConsumerReads(String compression) throws Exception {
+    void kafkaProducerAndConsumerRoundTripWithEveryCodec(String compression) throws Exception {
         var topic = "records-" + compression;
         client.admin().createTopic(new NewTopic(topic, 3, 3, Map.of()), false);
 
-        KafkaPrograms.produce(bootstrap, topic, 3_000, Map.of("compression.type", compression));
+        KafkaClientTestUtils.produce(
+                bootstrap, topic, 3_000, Map.of("compression.type", compression));
 
-        assertThat(KafkaPrograms.consume(bootstrap, topic, 3, 3_000))
+        assertThat(KafkaClientTestUtils.consume(bootstrap, topic, 3, 3_000))
                 .hasSize(3_000)
                 .doesNotHaveDuplicates();
     }
 
     @Test
-    void nodesCountRecordsUntilTheirFollowersWereSentThem() throws Exception {
+    void produceMemoryIsReleasedAfterReplication() throws Exception {
         client.admin().createTopic(new NewTopic("counted", 6, 3, Map.of()), false);
 
-        KafkaPrograms.produce(bootstrap, "counted", 5_000, Map.of("acks", "1"));
+        KafkaClientTestUtils.produce(bootstrap, "counted", 5_000, Map.of("acks", "1"));
 
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + TIMEOUT.toNanos();
         for (int id = 1; id <= 3; id++) {
             var node = cluster.node(id);
             while (!node.scrapeMetrics().contains("weir_produce_budget_used_bytes 0.0")) {
@@ -87,17 +88,17 @@ class KafkaRecordsTest {
     }
 
     @Test
-    void whatKafkasProducerWritesAnyoneReads() throws Exception {
+    void weirReaderReadsRecordsOfKafkaProducer() throws Exception {
         var topic = "for-all";
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
 
-        KafkaPrograms.produce(bootstrap, topic, 100, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, topic, 100, Map.of());
 
         var read = new ArrayList<String>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(topic, StartPosition.EARLIEST);
             while (read.size() < 100) {
-                reader.poll(PATIENCE)
+                reader.poll(TIMEOUT)
                         .forEach(
                                 record ->
                                         read.add(
@@ -111,20 +112,21 @@ class KafkaRecordsTest {
 
     /// KAFKA-15591: those sent while the leader was not ready came after those behind them.
     @Test
-    void theFirstRecordsOfANewTopicKeepTheirOrder() throws Exception {
+    void firstRecordsOfNewTopicKeepOrder() throws Exception {
         for (int round = 0; round < 10; round++) {
             var topic = "new-" + round;
             client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
 
-            KafkaPrograms.produce(bootstrap, topic, 50, Map.of("batch.size", 0, "linger.ms", 0));
+            KafkaClientTestUtils.produce(
+                    bootstrap, topic, 50, Map.of("batch.size", 0, "linger.ms", 0));
 
             var expected = IntStream.range(0, 50).mapToObj(i -> "value-" + i).toList();
-            assertThat(KafkaPrograms.consume(bootstrap, topic, 1, 50)).isEqualTo(expected);
+            assertThat(KafkaClientTestUtils.consume(bootstrap, topic, 1, 50)).isEqualTo(expected);
         }
     }
 
     @Test
-    void aProducerWhoseRecordsWereDeletedGoesOn() throws Exception {
+    void producerContinuesAfterItsRecordsAreDeleted() throws Exception {
         var topic = "deleted";
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
         var config = Map.<String, Object>of("bootstrap.servers", bootstrap);
@@ -141,19 +143,19 @@ class KafkaRecordsTest {
     }
 
     @Test
-    void aConsumerReadsFromTheReplicaInItsRack() throws Exception {
+    void consumerReadsFromReplicaInItsRack() throws Exception {
         var topic = "near";
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
         int leader =
                 client.admin().describeTopic(topic).partitions().getFirst().leader().orElseThrow();
-        int near = leader % 3 + 1;
-        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+        int rackNode = leader % 3 + 1;
+        KafkaClientTestUtils.produce(bootstrap, topic, 10, Map.of());
         var config =
                 Map.<String, Object>of(
                         "bootstrap.servers",
                         bootstrap,
                         "client.rack",
-                        "rack-" + near,
+                        "rack-" + rackNode,
                         "auto.offset.reset",
                         "none");
         try (var consumer =
@@ -164,10 +166,10 @@ class KafkaRecordsTest {
             int read = 0;
             for (int round = 1; round <= 5; round++) {
                 while (read < 10 * round) {
-                    read += consumer.poll(PATIENCE).count();
+                    read += consumer.poll(TIMEOUT).count();
                 }
-                assertThat(readFrom(consumer)).isEqualTo((double) near);
-                KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+                assertThat(readFrom(consumer)).isEqualTo((double) rackNode);
+                KafkaClientTestUtils.produce(bootstrap, topic, 10, Map.of());
             }
         }
     }
@@ -177,14 +179,16 @@ class KafkaRecordsTest {
     void consumerWithRackResetsOffsetThatIsOutOfRange(long offset) throws Exception {
         var topic = "rack-reset-" + offset;
         int leader = createWithLeader(topic);
-        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, topic, 10, Map.of());
         var all = new dev.weir.client.TopicPartition(topic, 0);
         client.admin().deleteRecords(Map.of(all, StartPosition.LATEST));
-        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, topic, 10, Map.of());
 
-        assertThat(KafkaPrograms.firstOffsetRead(bootstrap, topic, followerRack(leader), offset))
+        assertThat(
+                        KafkaClientTestUtils.firstOffsetRead(
+                                bootstrap, topic, followerRack(leader), offset))
                 .isEqualTo(10);
-        try (var raw = new RawClient(cluster.node(leader).port())) {
+        try (var raw = new RawKafkaClient(cluster.node(leader).port())) {
             var response = fetchWithRack(raw, topic, offset, followerRack(leader));
             assertThat(response.errorCode()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code());
             assertThat(response.preferredReadReplica()).isEqualTo(-1);
@@ -196,9 +200,9 @@ class KafkaRecordsTest {
         var topic = "rack-return";
         int leader = createWithLeader(topic);
         var rack = followerRack(leader);
-        KafkaPrograms.produce(bootstrap, topic, 10, Map.of());
+        KafkaClientTestUtils.produce(bootstrap, topic, 10, Map.of());
 
-        try (var raw = new RawClient(cluster.node(leader).port())) {
+        try (var raw = new RawKafkaClient(cluster.node(leader).port())) {
             assertThat(fetchWithRack(raw, topic, 0, rack).preferredReadReplica()).isPositive();
 
             var again = fetchWithRack(raw, topic, 0, rack);
@@ -219,9 +223,9 @@ class KafkaRecordsTest {
     }
 
     private static FetchResponseData.PartitionData fetchWithRack(
-            RawClient raw, String topic, long offset, String rack) {
-        var request = RecordRequests.fetch(topic, 0, offset).setRackId(rack);
-        var response = raw.ask(Api.FETCH, 12, request, new FetchResponseData());
+            RawKafkaClient raw, String topic, long offset, String rack) {
+        var request = RecordRequestFactory.fetch(topic, 0, offset).setRackId(rack);
+        var response = raw.call(KafkaApi.FETCH, 12, request, new FetchResponseData());
         return response.responses().getFirst().partitions().getFirst();
     }
 

@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -56,12 +56,12 @@ class KafkaTopicsTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static Admin admin;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.start(directory, Map.of());
+        cluster = ThreeNodeCluster.start(directory, Map.of());
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + cluster.node(1).port()));
     }
 
@@ -72,57 +72,58 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void aTopicWithoutNumbersGetsTheClusters() throws Exception {
-        var made =
+    void createTopicUsesClusterDefaults() throws Exception {
+        var created =
                 admin.createTopics(
                         List.of(new NewTopic("plain", Optional.empty(), Optional.empty())));
 
-        cluster.catchUp();
-        assertThat(made.numPartitions("plain").get()).isEqualTo(1);
-        assertThat(made.replicationFactor("plain").get()).isEqualTo(3);
-        assertThat(made.config("plain").get().get("cleanup.policy").value()).isEqualTo("delete");
-        assertThat(described("plain").topicId()).isEqualTo(made.topicId("plain").get());
+        cluster.awaitMetadataSync();
+        assertThat(created.numPartitions("plain").get()).isEqualTo(1);
+        assertThat(created.replicationFactor("plain").get()).isEqualTo(3);
+        assertThat(created.config("plain").get().get("cleanup.policy").value()).isEqualTo("delete");
+        assertThat(described("plain").topicId()).isEqualTo(created.topicId("plain").get());
     }
 
     @Test
-    void aTopicKeepsTheSettingsThatItIsMadeWith() throws Exception {
-        var made = create(new NewTopic("kept", 2, (short) 1).configs(Map.of("retention.ms", "7")));
+    void createTopicAppliesConfigs() throws Exception {
+        var created =
+                create(new NewTopic("kept", 2, (short) 1).configs(Map.of("retention.ms", "7")));
 
-        assertThat(made.config("kept").get().get("retention.ms").value()).isEqualTo("7");
+        assertThat(created.config("kept").get().get("retention.ms").value()).isEqualTo("7");
         assertThat(described("kept").partitions())
                 .hasSize(2)
                 .allSatisfy(partition -> assertThat(partition.leader().id()).isBetween(1, 3));
     }
 
     @Test
-    void namesMayBeginWithTwoUnderscores() throws Exception {
+    void topicNameMayStartWithTwoUnderscores() throws Exception {
         create(new NewTopic("__debezium-heartbeat.x", 1, (short) 1));
 
         assertThat(described("__debezium-heartbeat.x").isInternal()).isFalse();
     }
 
     @Test
-    void whatCannotBeMadeIsRefusedWithItsCause() throws Exception {
+    void rejectsInvalidTopicsWithSpecificErrors() throws Exception {
         create(new NewTopic("there", 1, (short) 1));
 
-        assertRefused(
+        assertRejected(
                 new NewTopic("there", 1, (short) 1), TopicExistsException.class, "already exists");
-        assertRefused(new NewTopic("a b", 1, (short) 1), InvalidTopicException.class, "a-z");
-        assertRefused(new NewTopic("none", 0, (short) 1), InvalidPartitionsException.class, "0");
-        assertRefused(
+        assertRejected(new NewTopic("a b", 1, (short) 1), InvalidTopicException.class, "a-z");
+        assertRejected(new NewTopic("none", 0, (short) 1), InvalidPartitionsException.class, "0");
+        assertRejected(
                 new NewTopic("many", 1, (short) 9), InvalidReplicationFactorException.class, "9");
-        assertRefused(
+        assertRejected(
                 new NewTopic("__consumer_offsets", 1, (short) 1),
                 InvalidTopicException.class,
                 "itself");
-        assertRefused(
+        assertRejected(
                 new NewTopic("placed", Map.of(0, List.of(1))),
                 InvalidRequestException.class,
                 "places replicas itself");
     }
 
     @Test
-    void aCheckMakesNothing() throws Exception {
+    void validateOnlyCreatesNothing() throws Exception {
         var checked =
                 admin.createTopics(
                         List.of(new NewTopic("maybe", 4, (short) 2)),
@@ -134,12 +135,12 @@ class KafkaTopicsTest {
 
     @Test
     @Timeout(60)
-    void topicsGetMorePartitionsAndNeverFewer() throws Exception {
+    void createPartitionsOnlyIncreasesCount() throws Exception {
         create(new NewTopic("grows", 2, (short) 1));
 
         admin.createPartitions(Map.of("grows", NewPartitions.increaseTo(5))).all().get();
 
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         assertThat(described("grows").partitions()).hasSize(5);
         assertThatThrownBy(
                         () ->
@@ -158,21 +159,21 @@ class KafkaTopicsTest {
 
     @Test
     @Timeout(60)
-    void topicsAreDeletedByNameAndById() throws Exception {
+    void deletesTopicsByNameAndId() throws Exception {
         create(new NewTopic("by-name", 1, (short) 1));
         var id = create(new NewTopic("by-id", 1, (short) 1)).topicId("by-id").get();
 
         admin.deleteTopics(List.of("by-name")).all().get();
         admin.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all().get();
 
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         assertThat(admin.listTopics().names().get()).doesNotContain("by-name", "by-id");
         assertThatThrownBy(() -> admin.deleteTopics(List.of("by-name")).all().get())
                 .hasCauseInstanceOf(UnknownTopicOrPartitionException.class);
     }
 
     @Test
-    void manyPartitionsAreDescribedPageByPage() throws Exception {
+    void describesPartitionsInPages() throws Exception {
         create(new NewTopic("pages", 7, (short) 1));
         create(new NewTopic("pages-too", 3, (short) 1));
         var options = new DescribeTopicsOptions();
@@ -190,7 +191,7 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void theClusterHasItsBrokersAndSaysWhatTheCallerMayDo() throws Exception {
+    void describeClusterReturnsBrokersAndAuthorizedOperations() throws Exception {
         var described =
                 admin.describeCluster(
                         new DescribeClusterOptions().includeAuthorizedOperations(true));
@@ -204,7 +205,7 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void recordsAreDeletedAndEachPartitionHasItsOwnAnswer() throws Exception {
+    void deleteRecordsReturnsResultPerPartition() throws Exception {
         create(new NewTopic("shortened", 1, (short) 3));
         try (var producer =
                 new KafkaProducer<>(
@@ -215,33 +216,33 @@ class KafkaTopicsTest {
                 producer.send(new ProducerRecord<>("shortened", "record " + i)).get();
             }
         }
-        var there = new TopicPartition("shortened", 0);
+        var existing = new TopicPartition("shortened", 0);
         create(new NewTopic("latest", 1, (short) 3).configs(Map.of("cleanup.policy", "compact")));
         var compacted = new TopicPartition("latest", 0);
 
         var deleted =
                 admin.deleteRecords(
                                 Map.of(
-                                        there,
+                                        existing,
                                         RecordsToDelete.beforeOffset(4),
                                         compacted,
                                         RecordsToDelete.beforeOffset(1)))
                         .lowWatermarks();
 
-        assertThat(deleted.get(there).get().lowWatermark()).isEqualTo(4);
+        assertThat(deleted.get(existing).get().lowWatermark()).isEqualTo(4);
         assertThatThrownBy(() -> deleted.get(compacted).get())
                 .hasCauseInstanceOf(PolicyViolationException.class);
         assertThat(
-                        admin.deleteRecords(Map.of(there, RecordsToDelete.beforeOffset(-1)))
+                        admin.deleteRecords(Map.of(existing, RecordsToDelete.beforeOffset(-1)))
                                 .lowWatermarks()
-                                .get(there)
+                                .get(existing)
                                 .get()
                                 .lowWatermark())
                 .isEqualTo(10);
     }
 
     @Test
-    void aLeaderThatIsThePreferredOneIsNotElected() throws Exception {
+    void electionIsNotNeededForPreferredLeader() throws Exception {
         create(new NewTopic("led", 1, (short) 3));
         var partition = new TopicPartition("led", 0);
 
@@ -254,7 +255,7 @@ class KafkaTopicsTest {
 
     @Test
     @Timeout(60)
-    void eachNodeSaysWhatItsDirectoriesHold() throws Exception {
+    void describeLogDirsListsReplicas() throws Exception {
         create(new NewTopic("stored", 2, (short) 3));
         var replica = new TopicPartition("stored", 1);
 
@@ -270,9 +271,9 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void aLeaderSaysWhoWrites() throws Exception {
+    void describeProducersListsActiveProducers() throws Exception {
         create(new NewTopic("written", 1, (short) 3));
-        KafkaPrograms.produce(bootstrap(), "written", 10, Map.of("batch.size", 0));
+        KafkaClientTestUtils.produce(bootstrap(), "written", 10, Map.of("batch.size", 0));
         var partition = new TopicPartition("written", 0);
 
         var producers = admin.describeProducers(List.of(partition)).all().get().get(partition);
@@ -288,7 +289,7 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void topicsAndBrokersAreWhatHasAConfiguration() throws Exception {
+    void listConfigResourcesReturnsTopicsAndBrokers() throws Exception {
         create(new NewTopic("set", 1, (short) 1));
 
         assertThat(admin.listConfigResources().all().get())
@@ -301,7 +302,7 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void theQuorumHasItsVotersAndALeader() throws Exception {
+    void describeQuorumReturnsVotersAndLeader() throws Exception {
         var quorum = admin.describeMetadataQuorum().quorumInfo().get();
 
         assertThat(quorum.voters()).hasSize(3);
@@ -309,7 +310,7 @@ class KafkaTopicsTest {
     }
 
     @Test
-    void whatIsAbsentIsSaidInTheWayThatProgramsKnow() throws Exception {
+    void unsupportedFeaturesReturnStandardKafkaResults() throws Exception {
         create(new NewTopic("stays", 1, (short) 1));
         var partition = new TopicPartition("stays", 0);
         var elsewhere = Optional.of(new NewPartitionReassignment(List.of(2)));
@@ -338,21 +339,21 @@ class KafkaTopicsTest {
     }
 
     private static CreateTopicsResult create(NewTopic topic) throws Exception {
-        var made = admin.createTopics(List.of(topic));
-        made.all().get();
-        cluster.catchUp();
-        return made;
+        var created = admin.createTopics(List.of(topic));
+        created.all().get();
+        cluster.awaitMetadataSync();
+        return created;
     }
 
     private static TopicDescription described(String topic) throws Exception {
         return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic);
     }
 
-    private static void assertRefused(
-            NewTopic topic, Class<? extends Exception> cause, String word) {
+    private static void assertRejected(
+            NewTopic topic, Class<? extends Exception> cause, String messagePart) {
         assertThatThrownBy(() -> create(topic))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(cause)
-                .hasMessageContaining(word);
+                .hasMessageContaining(messagePart);
     }
 }

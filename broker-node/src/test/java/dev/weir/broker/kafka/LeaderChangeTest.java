@@ -4,10 +4,10 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodes;
+import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.Api;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -37,8 +37,8 @@ class LeaderChangeTest {
     @TempDir private static Path directory;
 
     @Test
-    void aLeaderWithoutRecordsOfItsOwnResetsNobodyAndOnlyLiveOnesAreNamed() throws Exception {
-        try (var cluster = ThreeNodes.start(directory, Map.of())) {
+    void leaderChangeKeepsConsumerPositionAndNamesOnlyLiveNodes() throws Exception {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
             var addresses =
                     IntStream.rangeClosed(1, 3)
                             .mapToObj(id -> "127.0.0.1:" + cluster.node(id).port())
@@ -72,7 +72,7 @@ class LeaderChangeTest {
                 assertThat(read(consumer, 1)).containsExactly("before");
 
                 cluster.stop(leader);
-                onlyLiveNodesLead(cluster.node(leader % 3 + 1).port());
+                assertOnlyLiveNodesLead(cluster.node(leader % 3 + 1).port());
                 assertThat(consumer.poll(Duration.ofSeconds(1))).isEmpty();
                 producer.send(new ProducerRecord<>(IDLE.topic(), "after")).get();
 
@@ -82,7 +82,7 @@ class LeaderChangeTest {
     }
 
     @Test
-    void noRestartTakesALeadersEpochBack() {
+    void leaderEpochDoesNotDecreaseAcrossRestart() {
         try (var node = TestNode.start(directory.resolve("one"), Map.of())) {
             int port = node.node().port();
             try (var client = WeirClient.connect("127.0.0.1:" + port)) {
@@ -96,14 +96,14 @@ class LeaderChangeTest {
     }
 
     private static int epoch(int port) {
-        try (var client = new RawClient(port)) {
-            var answer =
-                    client.ask(
-                            Api.METADATA,
+        try (var client = new RawKafkaClient(port)) {
+            var response =
+                    client.call(
+                            KafkaApi.METADATA,
                             12,
                             new MetadataRequestData().setTopics(null),
                             new MetadataResponseData());
-            return answer.topics().find(IDLE.topic()).partitions().getFirst().leaderEpoch();
+            return response.topics().find(IDLE.topic()).partitions().getFirst().leaderEpoch();
         }
     }
 
@@ -116,18 +116,18 @@ class LeaderChangeTest {
         return read;
     }
 
-    private static void onlyLiveNodesLead(int port) {
-        try (var client = new RawClient(port)) {
-            var answer =
-                    client.ask(
-                            Api.METADATA,
+    private static void assertOnlyLiveNodesLead(int port) {
+        try (var client = new RawKafkaClient(port)) {
+            var response =
+                    client.call(
+                            KafkaApi.METADATA,
                             12,
                             new MetadataRequestData().setTopics(null),
                             new MetadataResponseData());
-            var live = answer.brokers().stream().map(broker -> broker.nodeId()).toList();
+            var live = response.brokers().stream().map(broker -> broker.nodeId()).toList();
 
-            assertThat(live).contains(answer.controllerId());
-            assertThat(answer.topics())
+            assertThat(live).contains(response.controllerId());
+            assertThat(response.topics())
                     .flatExtracting(topic -> topic.partitions())
                     .extracting(MetadataResponsePartition::leaderId)
                     .allSatisfy(id -> assertThat(id == -1 || live.contains(id)).isTrue());

@@ -4,8 +4,8 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.StoredRecord;
-import dev.weir.broker.ThreeNodes;
-import dev.weir.broker.api.ApiClient;
+import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ReaderConfig;
@@ -40,13 +40,15 @@ class LogAppendTimeTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodes cluster;
+    private static ThreeNodeCluster cluster;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodes.start(directory, Map.of("message.timestamp.type", "LogAppendTime"));
+        cluster =
+                ThreeNodeCluster.start(
+                        directory, Map.of("message.timestamp.type", "LogAppendTime"));
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
     }
@@ -98,7 +100,7 @@ class LogAppendTimeTest {
         var topic = create("create-time", Map.of("message.timestamp.type", "CreateTime"));
 
         assertThat(send(topic, "none", 1_000)).isEqualTo(1_000);
-        var receipt = api(1).append(ApiClient.topic(topic), ApiClient.batch("a"));
+        var receipt = api(1).append(TestApiClient.topic(topic), TestApiClient.batch("a"));
         assertThat(receipt.hasLogAppendTimeMs()).isFalse();
         try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
             var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
@@ -109,14 +111,15 @@ class LogAppendTimeTest {
 
     @Test
     void duplicateSentThroughAnyNodeGetsTheTimeOfTheOriginalAppend() {
-        var topic = ApiClient.topic(create("duplicates", Map.of()));
+        var topic = TestApiClient.topic(create("duplicates", Map.of()));
         long beforeMs = System.currentTimeMillis();
         long appendedMs =
-                api(1).append(topic, ApiClient.sequenced(7, 0, 0, "a", "b")).getLogAppendTimeMs();
+                api(1).append(topic, TestApiClient.sequenced(7, 0, 0, "a", "b"))
+                        .getLogAppendTimeMs();
         assertThat(appendedMs).isBetween(beforeMs, System.currentTimeMillis());
 
         for (int node = 1; node <= 3; node++) {
-            var receipt = api(node).append(topic, ApiClient.sequenced(7, 0, 0, "a", "b"));
+            var receipt = api(node).append(topic, TestApiClient.sequenced(7, 0, 0, "a", "b"));
 
             assertThat(receipt.getDuplicate()).isTrue();
             assertThat(receipt.getLogAppendTimeMs()).isEqualTo(appendedMs);
@@ -144,13 +147,13 @@ class LogAppendTimeTest {
         }
     }
 
-    private static ApiClient api(int node) {
-        return new ApiClient(cluster.channel(node));
+    private static TestApiClient api(int node) {
+        return new TestApiClient(cluster.channel(node));
     }
 
     private static String create(String topic, Map<String, String> configs) {
         client.admin().createTopic(new NewTopic(topic, 1, 3, configs), false);
-        cluster.catchUp();
+        cluster.awaitMetadataSync();
         return topic;
     }
 

@@ -12,7 +12,7 @@ class RequestMemoryTest {
     private final MemoryBudget budget = new MemoryBudget(1_000_000);
 
     @Test
-    void refusesTheSecondOfTwoRequestsThatAreMuchLargerOnceParsed() {
+    void rejectsSecondRequestThatExpandsGreatlyWhenParsed() {
         var first = admit(100_000);
         var second = admit(100_000);
         var ordinary = admit(100_000);

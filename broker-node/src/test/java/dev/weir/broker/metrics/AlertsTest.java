@@ -23,7 +23,7 @@ class AlertsTest {
 
     private static final Path ROOT = Path.of("..");
 
-    private static TreeSet<String> found(String pattern, String text) {
+    private static TreeSet<String> matches(String pattern, String text) {
         return Pattern.compile(pattern)
                 .matcher(text)
                 .results()
@@ -33,8 +33,8 @@ class AlertsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"packaging/prometheus/alerts.yml", "packaging/grafana/weir.json"})
-    void everyMetricThatIsNamedIsOneOfTheNodes(String file) throws IOException {
-        var named = found("(weir_[a-z_]+)", Files.readString(ROOT.resolve(file)));
+    void everyReferencedMetricExists(String file) throws IOException {
+        var named = matches("(weir_[a-z_]+)", Files.readString(ROOT.resolve(file)));
 
         assertThat(named).isNotEmpty();
         assertThat(named)
@@ -50,11 +50,11 @@ class AlertsTest {
         var directory = ROOT.resolve("packaging/prometheus");
 
         assertThat(
-                        found(
+                        matches(
                                 "- name: (Weir\\w+)",
                                 Files.readString(directory.resolve("alerts-test.yml"))))
                 .isEqualTo(
-                        found(
+                        matches(
                                 "- alert: (\\w+)",
                                 Files.readString(directory.resolve("alerts.yml"))));
     }
@@ -64,19 +64,25 @@ class AlertsTest {
         var codes = Arrays.stream(HealthCode.values()).map(HealthCode::name).toList();
         var alerts = Files.readString(ROOT.resolve("packaging/prometheus/alerts.yml"));
 
-        assertThat(found("[\"|]([A-Z_]+)(?=[\"|])", alerts)).isNotEmpty().isSubsetOf(codes);
-        assertThat(found("(?m)^\\| `([A-Z_]+)` ", Files.readString(ROOT.resolve("docs/health.md"))))
+        assertThat(matches("[\"|]([A-Z_]+)(?=[\"|])", alerts)).isNotEmpty().isSubsetOf(codes);
+        assertThat(
+                        matches(
+                                "(?m)^\\| `([A-Z_]+)` ",
+                                Files.readString(ROOT.resolve("docs/health.md"))))
                 .containsExactlyInAnyOrderElementsOf(codes);
     }
 
     @Test
-    void eachAlertHasASectionOfTheRunbookAndNamesIt() throws IOException {
+    void everyAlertLinksToItsRunbookSection() throws IOException {
         var text = Files.readString(ROOT.resolve("packaging/prometheus/alerts.yml"));
-        var alerts = found("- alert: (\\w+)", text);
+        var alerts = matches("- alert: (\\w+)", text);
 
-        assertThat(found("(?m)^## (Weir\\w+)$", Files.readString(ROOT.resolve("docs/runbook.md"))))
+        assertThat(
+                        matches(
+                                "(?m)^## (Weir\\w+)$",
+                                Files.readString(ROOT.resolve("docs/runbook.md"))))
                 .isEqualTo(alerts);
-        assertThat(found("runbook: docs/runbook.md#(\\w+)", text))
+        assertThat(matches("runbook: docs/runbook.md#(\\w+)", text))
                 .isEqualTo(
                         alerts.stream()
                                 .map(alert -> alert.toLowerCase(Locale.ROOT))

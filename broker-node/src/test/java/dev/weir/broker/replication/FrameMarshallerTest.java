@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import static dev.weir.broker.replication.Messages.PARTITION;
-import static dev.weir.broker.replication.Messages.SESSION;
+import static dev.weir.broker.replication.TestReplicaMessages.PARTITION;
+import static dev.weir.broker.replication.TestReplicaMessages.SESSION;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,9 +12,9 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.internal.v1.FollowerHello;
 import dev.weir.api.internal.v1.ReplicateRequest;
 import dev.weir.api.internal.v1.ReplicateResponse;
-import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationLane;
 
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
@@ -34,14 +34,18 @@ class FrameMarshallerTest {
 
     private static final UUID CLUSTER = new UUID(-1, 2);
     private static final FrameMarshaller FROM_FOLLOWER =
-            new FrameMarshaller(FrameReader.From.FOLLOWER, 1 << 20);
+            new FrameMarshaller(FrameReader.Origin.FOLLOWER, 1 << 20);
     private static final FrameMarshaller FROM_LEADER =
-            new FrameMarshaller(FrameReader.From.LEADER, 1 << 20);
+            new FrameMarshaller(FrameReader.Origin.LEADER, 1 << 20);
 
     @Test
-    void writesWhatTheContractSaysOfMessagesToLeaders() throws IOException {
+    void followerMessagesMatchProtoEncoding() throws IOException {
         var bytes =
-                written(FROM_FOLLOWER, List.of(Messages.open(Lane.CATCHING_UP), Messages.ack(99)));
+                written(
+                        FROM_FOLLOWER,
+                        List.of(
+                                TestReplicaMessages.open(ReplicationLane.CATCHING_UP),
+                                TestReplicaMessages.ack(99)));
 
         var request = ReplicateRequest.parseFrom(bytes);
 
@@ -68,8 +72,8 @@ class FrameMarshallerTest {
     }
 
     @Test
-    void writesWhatTheContractSaysOfMessagesToFollowers() throws IOException {
-        var batches = new Messages.Bytes(40_000, 1);
+    void leaderMessagesMatchProtoEncoding() throws IOException {
+        var batches = new TestReplicaMessages.Bytes(40_000, 1);
         var history = ByteBuffer.wrap(new byte[] {1, 2});
         var states = ByteBuffer.wrap(new byte[] {3, 4, 5});
 
@@ -80,9 +84,9 @@ class FrameMarshallerTest {
                                 List.of(
                                         new ReplicaMessage.Diverged(SESSION, 2, 7, 8),
                                         new ReplicaMessage.Reset(SESSION, 2, 6, history, states),
-                                        Messages.push(11, batches),
-                                        Messages.push(12, PushedBatches.NONE),
-                                        new ReplicaMessage.Refused(SESSION, 2))));
+                                        TestReplicaMessages.push(11, batches),
+                                        TestReplicaMessages.push(12, PushedBatches.NONE),
+                                        new ReplicaMessage.Rejected(SESSION, 2))));
 
         assertThat(response.getMessages(0).getDiverged().getEpochPlusOne()).isEqualTo(8);
         assertThat(response.getMessages(0).getDiverged().getEndOffset()).isEqualTo(8);
@@ -101,16 +105,18 @@ class FrameMarshallerTest {
     }
 
     @Test
-    void readsBackWhatItWrote() throws IOException {
+    void messagesRoundTrip() throws IOException {
         List<ReplicaMessage> toLeader =
-                List.of(Messages.open(Lane.IN_SYNC), Messages.ack(Long.MAX_VALUE));
+                List.of(
+                        TestReplicaMessages.open(ReplicationLane.IN_SYNC),
+                        TestReplicaMessages.ack(Long.MAX_VALUE));
         List<ReplicaMessage> toFollower =
                 List.of(
                         new ReplicaMessage.Diverged(SESSION, 2, -1, 0),
                         new ReplicaMessage.Reset(
                                 SESSION, 2, 6, ByteBuffer.allocate(3), ByteBuffer.allocate(0)),
-                        Messages.push(0, PushedBatches.NONE),
-                        new ReplicaMessage.Refused(SESSION, 2));
+                        TestReplicaMessages.push(0, PushedBatches.NONE),
+                        new ReplicaMessage.Rejected(SESSION, 2));
 
         assertThat(messages(read(FROM_FOLLOWER, written(FROM_FOLLOWER, toLeader))))
                 .isEqualTo(toLeader);
@@ -119,11 +125,15 @@ class FrameMarshallerTest {
     }
 
     @Test
-    void readsTheBatchesOfSeveralPushesWhereTheyAre() throws IOException {
-        var first = new Messages.Bytes(70_000, 3);
-        var second = new Messages.Bytes(1, 4);
+    void readsBatchesOfSeveralPushesInPlace() throws IOException {
+        var first = new TestReplicaMessages.Bytes(70_000, 3);
+        var second = new TestReplicaMessages.Bytes(1, 4);
         var bytes =
-                written(FROM_LEADER, List.of(Messages.push(1, first), Messages.push(2, second)));
+                written(
+                        FROM_LEADER,
+                        List.of(
+                                TestReplicaMessages.push(1, first),
+                                TestReplicaMessages.push(2, second)));
 
         var frame = read(FROM_LEADER, bytes);
 
@@ -134,11 +144,13 @@ class FrameMarshallerTest {
     }
 
     @Test
-    void readsHellosOfBothSidesAndAnEmptyFrame() throws IOException {
-        var follower = new Hello.OfFollower(1, CLUSTER, 2, SESSION.incarnation(), Lane.IN_SYNC, 3);
-        var leader = new Hello.OfLeader(3, SESSION.incarnation());
+    void readsHellosAndEmptyFrame() throws IOException {
+        var follower =
+                new ReplicationHandshake.OfFollower(
+                        1, CLUSTER, 2, SESSION.incarnation(), ReplicationLane.IN_SYNC, 3);
+        var leader = new ReplicationHandshake.OfLeader(3, SESSION.incarnation());
 
-        var request = bytes(FROM_FOLLOWER, Frame.of(follower));
+        var request = bytes(FROM_FOLLOWER, ReplicationFrame.of(follower));
 
         assertThat(read(FROM_FOLLOWER, request).hello()).isEqualTo(follower);
         assertThat(ReplicateRequest.parseFrom(request).getHello())
@@ -153,30 +165,33 @@ class FrameMarshallerTest {
                                 .setLane(dev.weir.api.internal.v1.Lane.LANE_IN_SYNC)
                                 .setToNodeId(3)
                                 .build());
-        assertThat(read(FROM_LEADER, bytes(FROM_LEADER, Frame.of(leader))).hello())
+        assertThat(read(FROM_LEADER, bytes(FROM_LEADER, ReplicationFrame.of(leader))).hello())
                 .isEqualTo(leader);
         assertThat(read(FROM_LEADER, new byte[0]).messages()).isEmpty();
     }
 
     @Test
-    void skipsFieldsThatItDoesNotKnow() throws IOException {
-        var known = written(FROM_FOLLOWER, List.of(Messages.ack(5)));
+    void skipsUnknownFields() throws IOException {
+        var known = written(FROM_FOLLOWER, List.of(TestReplicaMessages.ack(5)));
         var unknown = new byte[] {(byte) (15 << 3), 1, (byte) (14 << 3 | 2), 1, 0};
         var bytes = new ByteArrayOutputStream();
         bytes.write(unknown);
         bytes.write(known);
 
         assertThat(messages(read(FROM_FOLLOWER, bytes.toByteArray())))
-                .isEqualTo(List.of(Messages.ack(5)));
+                .isEqualTo(List.of(TestReplicaMessages.ack(5)));
     }
 
     @Test
-    void refusesBytesThatAreNoFrame() throws IOException {
-        var whole = written(FROM_LEADER, List.of(Messages.push(1, new Messages.Bytes(50, 3))));
+    void rejectsMalformedFrames() throws IOException {
+        var whole =
+                written(
+                        FROM_LEADER,
+                        List.of(TestReplicaMessages.push(1, new TestReplicaMessages.Bytes(50, 3))));
         var random = new Random(20_26);
         for (var length = 1; length < whole.length; length++) {
-            var cut = java.util.Arrays.copyOf(whole, length);
-            assertThatThrownBy(() -> read(FROM_LEADER, cut))
+            var truncated = java.util.Arrays.copyOf(whole, length);
+            assertThatThrownBy(() -> read(FROM_LEADER, truncated))
                     .as("cut to %d", length)
                     .isInstanceOf(StatusRuntimeException.class);
         }
@@ -185,28 +200,32 @@ class FrameMarshallerTest {
             changed[random.nextInt(60)] = (byte) random.nextInt();
             try {
                 read(FROM_LEADER, changed);
-            } catch (StatusRuntimeException refused) {
-                assertThat(refused.getStatus().getDescription()).contains("frame");
+            } catch (StatusRuntimeException rejection) {
+                assertThat(rejection.getStatus().getDescription()).contains("frame");
             }
         }
     }
 
-    private static PushedBatches batches(Frame frame, int index) {
+    private static PushedBatches batches(ReplicationFrame frame, int index) {
         return ((ReplicaMessage.Push) frame.messages().get(index).message()).batches();
     }
 
-    private static List<ReplicaMessage> messages(Frame frame) {
-        return frame.messages().stream().map(Addressed::message).toList();
+    private static List<ReplicaMessage> messages(ReplicationFrame frame) {
+        return frame.messages().stream().map(PartitionMessage::message).toList();
     }
 
     private static byte[] written(FrameMarshaller marshaller, List<? extends ReplicaMessage> all)
             throws IOException {
         return bytes(
                 marshaller,
-                Frame.of(all.stream().map(message -> new Addressed(PARTITION, message)).toList()));
+                ReplicationFrame.of(
+                        all.stream()
+                                .map(message -> new PartitionMessage(PARTITION, message))
+                                .toList()));
     }
 
-    private static byte[] bytes(FrameMarshaller marshaller, Frame frame) throws IOException {
+    private static byte[] bytes(FrameMarshaller marshaller, ReplicationFrame frame)
+            throws IOException {
         var drained = new ByteArrayOutputStream();
         var stream = marshaller.stream(frame);
         int known = stream.available();
@@ -217,13 +236,14 @@ class FrameMarshallerTest {
         return drained.toByteArray();
     }
 
-    private static Frame read(FrameMarshaller marshaller, byte[] bytes) {
-        return marshaller.parse(new Known(bytes));
+    private static ReplicationFrame read(FrameMarshaller marshaller, byte[] bytes) {
+        return marshaller.parse(new KnownLengthStream(bytes));
     }
 
-    private static final class Known extends ByteArrayInputStream implements KnownLength {
+    private static final class KnownLengthStream extends ByteArrayInputStream
+            implements KnownLength {
 
-        Known(byte[] bytes) {
+        KnownLengthStream(byte[] bytes) {
             super(bytes);
         }
     }

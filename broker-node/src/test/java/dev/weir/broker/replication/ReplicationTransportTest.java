@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import static dev.weir.broker.replication.Messages.PARTITION;
-import static dev.weir.broker.replication.TestPeer.await;
+import static dev.weir.broker.replication.TestReplicaMessages.PARTITION;
+import static dev.weir.broker.replication.TestReplicationPeer.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.Lane;
 import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationLane;
 
 import org.junit.jupiter.api.Test;
 
@@ -26,12 +26,13 @@ class ReplicationTransportTest {
     private static final int FOLLOWER = 2;
 
     @Test
-    void messagesOfALaneArriveInTheOrderInWhichTheyWereSent() {
-        var addresses = TestPeer.addresses();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void messagesOfLaneArriveInOrder() {
+        var addresses = TestReplicationPeer.addresses();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             for (long end = 1; end <= 20_000; end++) {
-                follower.transport.send(LEADER, Lane.IN_SYNC, PARTITION, Messages.ack(end));
+                follower.transport.send(
+                        LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
             }
             await("all acks", () -> leader.received.size() == 20_000);
 
@@ -39,21 +40,23 @@ class ReplicationTransportTest {
                     .extracting(one -> ((ReplicaMessage.Ack) one.message()).appendedEnd())
                     .containsExactlyElementsOf(LongStream.rangeClosed(1, 20_000).boxed().toList());
             assertThat(leader.received)
-                    .allMatch(one -> one.from() == FOLLOWER && one.lane() == Lane.IN_SYNC);
+                    .allMatch(
+                            one -> one.from() == FOLLOWER && one.lane() == ReplicationLane.IN_SYNC);
         }
     }
 
     @Test
-    void aStreamThatBreaksAgainAndAgainLosesMessagesButNeverChangesTheirOrder() {
-        var addresses = TestPeer.addresses();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void repeatedStreamFailuresLoseButNeverReorderMessages() {
+        var addresses = TestReplicationPeer.addresses();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             var random = new java.util.Random(42);
             for (long end = 1; end <= 50_000; end++) {
-                follower.transport.send(LEADER, Lane.IN_SYNC, PARTITION, Messages.ack(end));
+                follower.transport.send(
+                        LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
                 if (random.nextInt(2_000) == 0) {
                     // An image with another process: both sides give the stream up.
-                    leader.transport.follow(Map.of(FOLLOWER, new UUID(0, end)));
+                    leader.transport.updateIncarnations(Map.of(FOLLOWER, new UUID(0, end)));
                     java.util.concurrent.locks.LockSupport.parkNanos(30_000_000);
                 }
             }
@@ -67,7 +70,7 @@ class ReplicationTransportTest {
         }
     }
 
-    private static long last(java.util.Queue<TestPeer.Received> received) {
+    private static long last(java.util.Queue<TestReplicationPeer.Received> received) {
         long last = 0;
         for (var one : received) {
             last = ((ReplicaMessage.Ack) one.message()).appendedEnd();
@@ -75,170 +78,196 @@ class ReplicationTransportTest {
         return last;
     }
 
-    private static boolean resent(TestPeer follower) {
-        follower.transport.send(LEADER, Lane.IN_SYNC, PARTITION, Messages.ack(50_000));
+    private static boolean resent(TestReplicationPeer follower) {
+        follower.transport.send(
+                LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(50_000));
         return false;
     }
 
     @Test
-    void pushesComeDownTheFollowersStreamAndTheirBytesAreGivenBackOnBothSides() {
-        var addresses = TestPeer.addresses();
-        var sent = IntStream.range(0, 200).mapToObj(i -> new Messages.Bytes(20_000, i)).toList();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void deliversPushesAndReleasesBytesOnBothSides() {
+        var addresses = TestReplicationPeer.addresses();
+        var sent =
+                IntStream.range(0, 200)
+                        .mapToObj(i -> new TestReplicaMessages.Bytes(20_000, i))
+                        .toList();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             var contents = new ArrayList<byte[]>();
             follower.onReceived(
                     one -> {
                         contents.add(bytes((ReplicaMessage.Push) one.message()));
-                        TestPeer.release(one);
+                        TestReplicationPeer.release(one);
                     });
-            follower.connect(leader, Lane.IN_SYNC);
+            follower.connect(leader, ReplicationLane.IN_SYNC);
 
             for (var i = 0; i < sent.size(); i++) {
                 leader.transport.send(
-                        FOLLOWER, Lane.IN_SYNC, PARTITION, Messages.push(i, sent.get(i)));
+                        FOLLOWER,
+                        ReplicationLane.IN_SYNC,
+                        PARTITION,
+                        TestReplicaMessages.push(i, sent.get(i)));
             }
             await("all pushes", () -> follower.received.size() == sent.size());
 
             for (var i = 0; i < sent.size(); i++) {
-                assertThat(contents.get(i)).isEqualTo(bytes(Messages.push(i, sent.get(i))));
+                assertThat(contents.get(i))
+                        .isEqualTo(bytes(TestReplicaMessages.push(i, sent.get(i))));
             }
             await("released", () -> sent.stream().allMatch(one -> one.releases.get() == 1));
             assertThat(leader.pushedBytes.get()).isEqualTo(200L * 20_000);
-            assertThat(follower.budgets.get(Lane.IN_SYNC).usedBytes()).isZero();
+            assertThat(follower.budgets.get(ReplicationLane.IN_SYNC).usedBytes()).isZero();
         }
         assertThat(sent).allMatch(one -> one.releases.get() == 1);
     }
 
     @Test
-    void aPushToANodeWithoutAStreamIsGivenBack() {
-        var addresses = TestPeer.addresses();
-        try (var leader = TestPeer.start(LEADER, addresses)) {
-            var bytes = new Messages.Bytes(100, 1);
+    void releasesPushToNodeWithoutStream() {
+        var addresses = TestReplicationPeer.addresses();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses)) {
+            var bytes = new TestReplicaMessages.Bytes(100, 1);
 
-            leader.transport.send(FOLLOWER, Lane.IN_SYNC, PARTITION, Messages.push(0, bytes));
+            leader.transport.send(
+                    FOLLOWER,
+                    ReplicationLane.IN_SYNC,
+                    PARTITION,
+                    TestReplicaMessages.push(0, bytes));
 
             assertThat(bytes.releases).hasValue(1);
-            assertThat(leader.transport.admits(FOLLOWER, Lane.IN_SYNC, () -> {})).isFalse();
+            assertThat(leader.transport.isWritable(FOLLOWER, ReplicationLane.IN_SYNC, () -> {}))
+                    .isFalse();
         }
     }
 
     @Test
-    void aFollowerThatTakesNothingStopsPushesWithinABoundAndGoesOnWhenItTakesThem() {
-        var addresses = TestPeer.addresses();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void stalledFollowerCausesBoundedBackpressureAndResumes() {
+        var addresses = TestReplicationPeer.addresses();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             follower.onReceived(_ -> {});
-            follower.connect(leader, Lane.IN_SYNC);
+            follower.connect(leader, ReplicationLane.IN_SYNC);
             var resumed = new AtomicInteger();
 
-            var sent = pushUntilRefused(leader, Lane.IN_SYNC, resumed);
+            var sent = pushUntilBlocked(leader, ReplicationLane.IN_SYNC, resumed);
 
             // What the follower holds, both windows, the transport's and the queue's bytes.
-            assertThat(sent.size() * 64L * 1024).isLessThan(TestPeer.LANE_BYTES + (12L << 20));
+            assertThat(sent.size() * 64L * 1024)
+                    .isLessThan(TestReplicationPeer.LANE_BYTES + (12L << 20));
             assertThat(resumed).hasValue(0);
-            follower.onReceived(TestPeer::release);
+            follower.onReceived(TestReplicationPeer::release);
             follower.releaseAll();
             await("resumed", () -> resumed.get() == 1);
             await("all pushes", () -> follower.received.size() == sent.size());
             await("released", () -> sent.stream().allMatch(one -> one.releases.get() == 1));
-            assertThat(leader.transport.admits(FOLLOWER, Lane.IN_SYNC, () -> {})).isTrue();
+            assertThat(leader.transport.isWritable(FOLLOWER, ReplicationLane.IN_SYNC, () -> {}))
+                    .isTrue();
             assertThat(leader.links).hasValue(1);
         }
     }
 
     @Test
-    void aRefillThatIsStuckDoesNotDelayTheOtherLane() {
-        var addresses = TestPeer.addresses();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void blockedCatchUpLaneDoesNotDelayInSyncLane() {
+        var addresses = TestReplicationPeer.addresses();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             follower.onReceived(
                     one -> {
-                        if (one.lane() == Lane.IN_SYNC) {
-                            TestPeer.release(one);
+                        if (one.lane() == ReplicationLane.IN_SYNC) {
+                            TestReplicationPeer.release(one);
                         }
                     });
-            follower.connect(leader, Lane.CATCHING_UP);
-            follower.connect(leader, Lane.IN_SYNC);
-            var sent = pushUntilRefused(leader, Lane.CATCHING_UP, new AtomicInteger());
+            follower.connect(leader, ReplicationLane.CATCHING_UP);
+            follower.connect(leader, ReplicationLane.IN_SYNC);
+            var sent = pushUntilBlocked(leader, ReplicationLane.CATCHING_UP, new AtomicInteger());
 
             for (var i = 0; i < 100; i++) {
-                var bytes = new Messages.Bytes(64 * 1024, i);
+                var bytes = new TestReplicaMessages.Bytes(64 * 1024, i);
                 sent.add(bytes);
-                leader.transport.send(FOLLOWER, Lane.IN_SYNC, PARTITION, Messages.push(i, bytes));
+                leader.transport.send(
+                        FOLLOWER,
+                        ReplicationLane.IN_SYNC,
+                        PARTITION,
+                        TestReplicaMessages.push(i, bytes));
             }
 
             await(
                     "the other lane's pushes",
                     () ->
                             follower.received.stream()
-                                            .filter(one -> one.lane() == Lane.IN_SYNC)
+                                            .filter(one -> one.lane() == ReplicationLane.IN_SYNC)
                                             .count()
                                     == 100);
-            assertThat(leader.transport.admits(FOLLOWER, Lane.CATCHING_UP, () -> {})).isFalse();
-            follower.onReceived(TestPeer::release);
+            assertThat(leader.transport.isWritable(FOLLOWER, ReplicationLane.CATCHING_UP, () -> {}))
+                    .isFalse();
+            follower.onReceived(TestReplicationPeer::release);
             follower.releaseAll();
             await("released", () -> sent.stream().allMatch(one -> one.releases.get() == 1));
         }
     }
 
     @Test
-    void whatWaitedForAStreamThatEndedIsGivenBack() {
-        var addresses = TestPeer.addresses();
-        var sent = new ArrayList<Messages.Bytes>();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void releasesQueuedPushesWhenStreamEnds() {
+        var addresses = TestReplicationPeer.addresses();
+        var sent = new ArrayList<TestReplicaMessages.Bytes>();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             follower.onReceived(_ -> {});
-            follower.connect(leader, Lane.IN_SYNC);
-            sent.addAll(pushUntilRefused(leader, Lane.IN_SYNC, new AtomicInteger()));
+            follower.connect(leader, ReplicationLane.IN_SYNC);
+            sent.addAll(pushUntilBlocked(leader, ReplicationLane.IN_SYNC, new AtomicInteger()));
         }
         await("released", () -> sent.stream().allMatch(one -> one.releases.get() == 1));
     }
 
     @Test
-    void moreWaitingMessagesThanTheBoundEndTheStreamInsteadOfFillingMemory() {
-        var addresses = TestPeer.addresses();
-        var sent = new ArrayList<Messages.Bytes>();
-        try (var leader = TestPeer.start(LEADER, addresses);
-                var follower = TestPeer.start(FOLLOWER, addresses)) {
+    void endsStreamWhenQueueExceedsLimit() {
+        var addresses = TestReplicationPeer.addresses();
+        var sent = new ArrayList<TestReplicaMessages.Bytes>();
+        try (var leader = TestReplicationPeer.start(LEADER, addresses);
+                var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             follower.onReceived(_ -> {});
-            follower.connect(leader, Lane.IN_SYNC);
+            follower.connect(leader, ReplicationLane.IN_SYNC);
             // A leader that does not ask.
             for (var i = 0; i < 1_000 && leader.broken.isEmpty(); i++) {
-                var bytes = new Messages.Bytes(256 * 1024, i);
+                var bytes = new TestReplicaMessages.Bytes(256 * 1024, i);
                 sent.add(bytes);
-                leader.transport.send(FOLLOWER, Lane.IN_SYNC, PARTITION, Messages.push(i, bytes));
+                leader.transport.send(
+                        FOLLOWER,
+                        ReplicationLane.IN_SYNC,
+                        PARTITION,
+                        TestReplicaMessages.push(i, bytes));
             }
 
             await("the end", () -> !leader.broken.isEmpty());
 
             assertThat(sent.size() * 256L * 1024)
-                    .isLessThan(FrameOutbox.BYTES_MAX + TestPeer.LANE_BYTES + (12L << 20));
+                    .isLessThan(
+                            FrameOutbox.MAX_BYTES + TestReplicationPeer.LANE_BYTES + (12L << 20));
             await("released", () -> sent.stream().allMatch(one -> one.releases.get() == 1));
         }
     }
 
-    private static List<Messages.Bytes> pushUntilRefused(
-            TestPeer leader, Lane lane, AtomicInteger resumed) {
-        var sent = new ArrayList<Messages.Bytes>();
+    private static List<TestReplicaMessages.Bytes> pushUntilBlocked(
+            TestReplicationPeer leader, ReplicationLane lane, AtomicInteger resumed) {
+        var sent = new ArrayList<TestReplicaMessages.Bytes>();
         var stuck = new AtomicBoolean();
         while (!stuck.get()) {
-            while (leader.transport.admits(FOLLOWER, lane, () -> {})) {
-                var bytes = new Messages.Bytes(64 * 1024, sent.size());
+            while (leader.transport.isWritable(FOLLOWER, lane, () -> {})) {
+                var bytes = new TestReplicaMessages.Bytes(64 * 1024, sent.size());
                 sent.add(bytes);
-                leader.transport.send(FOLLOWER, lane, PARTITION, Messages.push(sent.size(), bytes));
+                leader.transport.send(
+                        FOLLOWER, lane, PARTITION, TestReplicaMessages.push(sent.size(), bytes));
             }
-            stuck.set(stays(leader, lane));
+            stuck.set(staysBlocked(leader, lane));
         }
-        assertThat(leader.transport.admits(FOLLOWER, lane, resumed::incrementAndGet)).isFalse();
+        assertThat(leader.transport.isWritable(FOLLOWER, lane, resumed::incrementAndGet)).isFalse();
         return sent;
     }
 
     /// Whether nothing moves for a second. Counts polls, so that a pause of the JVM is not taken
     /// for that second.
-    private static boolean stays(TestPeer leader, Lane lane) {
+    private static boolean staysBlocked(TestReplicationPeer leader, ReplicationLane lane) {
         for (int poll = 0; poll < 200; poll++) {
-            if (leader.transport.admits(FOLLOWER, lane, () -> {})) {
+            if (leader.transport.isWritable(FOLLOWER, lane, () -> {})) {
                 return false;
             }
             java.util.concurrent.locks.LockSupport.parkNanos(5_000_000);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
-import static dev.weir.broker.replication.Messages.PARTITION;
-import static dev.weir.broker.replication.TestPeer.await;
+import static dev.weir.broker.replication.TestReplicaMessages.PARTITION;
+import static dev.weir.broker.replication.TestReplicationPeer.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.ThrottlingProxy;
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.timing.PauseDetector;
-import dev.weir.replica.core.Lane;
+import dev.weir.replica.core.ReplicationLane;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,15 +25,15 @@ class SlowReplicationStreamTest {
     private static final int LEADER = 1;
     private static final int FOLLOWER = 2;
 
-    private final Map<Integer, Endpoint> addresses = TestPeer.addresses();
-    private final TestPeer leader = TestPeer.start(LEADER, addresses);
-    private final TestPeer follower = TestPeer.start(FOLLOWER, addresses);
+    private final Map<Integer, Endpoint> addresses = TestReplicationPeer.addresses();
+    private final TestReplicationPeer leader = TestReplicationPeer.start(LEADER, addresses);
+    private final TestReplicationPeer follower = TestReplicationPeer.start(FOLLOWER, addresses);
     private final ThrottlingProxy link = new ThrottlingProxy(leader.address().port());
 
     @BeforeEach
     void connect() {
         addresses.put(LEADER, new Endpoint("127.0.0.1", link.port()));
-        follower.connect(leader, Lane.IN_SYNC);
+        follower.connect(leader, ReplicationLane.IN_SYNC);
         // Less than one HTTP/2 frame of 512 KiB per timeout.
         link.limit(200_000);
     }
@@ -60,10 +60,11 @@ class SlowReplicationStreamTest {
     @Test
     void deliversSlowFrameFromFollower() {
         link.limit(15_000);
-        var cork = Cork.current();
+        var cork = FrameCork.current();
         cork.begin();
         for (int end = 2; end < 502; end++) {
-            follower.transport.send(LEADER, Lane.IN_SYNC, PARTITION, Messages.ack(end));
+            follower.transport.send(
+                    LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
         }
         cork.end();
 
@@ -96,6 +97,9 @@ class SlowReplicationStreamTest {
 
     private void push(int bytes) {
         leader.transport.send(
-                FOLLOWER, Lane.IN_SYNC, PARTITION, Messages.push(0, new Messages.Bytes(bytes, 1)));
+                FOLLOWER,
+                ReplicationLane.IN_SYNC,
+                PARTITION,
+                TestReplicaMessages.push(0, new TestReplicaMessages.Bytes(bytes, 1)));
     }
 }

@@ -3,17 +3,17 @@ package dev.weir.broker.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.NoPartitions;
+import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.limits.FetchMemory;
-import dev.weir.broker.net.ErrorMapping;
+import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.Partition;
-import dev.weir.turns.StreamTimers;
 
 import io.grpc.Channel;
 import io.grpc.Context;
@@ -33,36 +33,36 @@ import java.util.concurrent.TimeUnit;
 /// A question to leaders on other nodes, which the test answers in their place.
 class LeaderCallTest {
 
-    private static final long PATIENCE_S = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
-    private final StreamTimers timers = new StreamTimers();
+    private final StreamTimer timers = new StreamTimer();
     private final ManagedChannel channel = InProcessChannelBuilder.forName("nobody").build();
-    private final LinkedBlockingQueue<Asked> asked = new LinkedBlockingQueue<>();
-    private final LinkedBlockingQueue<Object> heard = new LinkedBlockingQueue<>();
-    private volatile Leadership leadership = new Leadership.Led(1, 4);
+    private final LinkedBlockingQueue<SentRequest> sent = new LinkedBlockingQueue<>();
+    private final LinkedBlockingQueue<Object> received = new LinkedBlockingQueue<>();
+    private volatile Leadership leadership = new Leadership.Leader(1, 4);
 
-    private record Asked(StreamObserver<String> answer, Context context) {}
+    private record SentRequest(StreamObserver<String> response, Context context) {}
 
-    private final class Question implements LeaderCall.Question<String> {
+    private final class TestQuery implements LeaderCall.Query<String> {
 
         @Override
-        public void here(Partition replica, LeaderCall<String> call) {
+        public void executeLocal(Partition replica, LeaderCall<String> call) {
             throw new AssertionError("no replica is here");
         }
 
         @Override
-        public void there(Channel leader, StreamObserver<String> answer) {
-            asked.add(new Asked(answer, Context.current()));
+        public void executeRemote(Channel leader, StreamObserver<String> response) {
+            sent.add(new SentRequest(response, Context.current()));
         }
 
         @Override
-        public void answered(String answer) {
-            heard.add(answer);
+        public void onResponse(String response) {
+            received.add(response);
         }
 
         @Override
-        public void refused(ApiError error) {
-            heard.add(error.reason());
+        public void onRejected(ApiError error) {
+            received.add(error.reason());
         }
     }
 
@@ -72,76 +72,77 @@ class LeaderCallTest {
         channel.shutdownNow();
     }
 
-    private void ask(long deadlineMs) {
+    private void start(long deadlineMs) {
         var forwarding =
-                new Forwarding(
+                new ForwardingResources(
                         9,
                         _ -> leadership,
                         _ -> Optional.of(channel),
                         timers,
                         new FetchMemory(1 << 20));
         var subject =
-                new LeaderCall.Subject(
+                new LeaderCall.Target(
                         Principal.ANONYMOUS,
                         new TopicIdPartition(new UUID(1, 1), 0),
                         new PartitionErrors("t", 0, OptionalInt.empty()),
-                        StreamTimers.nowMs() + deadlineMs);
-        new LeaderCall<>(forwarding, new NoPartitions(), subject, new Question()).start();
+                        StreamTimer.nowMs() + deadlineMs);
+        new LeaderCall<>(forwarding, new EmptyPartitionRegistry(), subject, new TestQuery())
+                .start();
     }
 
     private static <T> T next(LinkedBlockingQueue<T> queue) throws InterruptedException {
-        var next = queue.poll(PATIENCE_S, TimeUnit.SECONDS);
+        var next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertThat(next).isNotNull();
         return next;
     }
 
-    private static Throwable refusal(ErrorReason reason, int epoch) {
-        return ErrorMapping.toException(ApiError.of(reason, "no").with("epoch", epoch));
+    private static Throwable rejection(ErrorReason reason, int epoch) {
+        return ApiErrorMapper.toException(ApiError.of(reason, "no").with("epoch", epoch));
     }
 
     @Test
-    void aLeaderThatHangsIsLeftForTheNextAndItsLateAnswerIsDropped() throws Exception {
-        ask(60_000);
-        var old = next(asked);
+    void abandonsHungLeaderAndDropsItsLateResponse() throws Exception {
+        start(60_000);
+        var old = next(sent);
 
-        leadership = new Leadership.Led(2, 5);
+        leadership = new Leadership.Leader(2, 5);
 
-        var successor = next(asked);
+        var successor = next(sent);
         assertThat(old.context.isCancelled()).isTrue();
-        old.answer.onNext("late");
-        successor.answer.onNext("new");
-        assertThat(next(heard)).isEqualTo("new");
-        assertThat(heard).isEmpty();
+        old.response.onNext("late");
+        successor.response.onNext("new");
+        assertThat(next(received)).isEqualTo("new");
+        assertThat(received).isEmpty();
     }
 
     @Test
-    void theNextLeaderIsAskedAfterARefusal() throws Exception {
-        ask(60_000);
-        next(asked).answer.onError(refusal(ErrorReason.NOT_LEADER, 5));
+    void retriesOnNewLeaderAfterNotLeader() throws Exception {
+        start(60_000);
+        next(sent).response.onError(rejection(ErrorReason.NOT_LEADER, 5));
 
-        leadership = new Leadership.Led(2, 5);
+        leadership = new Leadership.Leader(2, 5);
 
-        var successor = next(asked);
-        successor.answer.onNext("found");
-        assertThat(next(heard)).isEqualTo("found");
+        var successor = next(sent);
+        successor.response.onNext("found");
+        assertThat(next(received)).isEqualTo("found");
         assertThat(successor.context.isCancelled()).as("the answer still arrives").isFalse();
     }
 
     @Test
-    void aRefusalOfTheQuestionItselfIsTheAnswer() throws Exception {
-        ask(60_000);
+    void returnsNonRetriableErrorToCaller() throws Exception {
+        start(60_000);
 
-        next(asked).answer.onError(refusal(ErrorReason.OFFSET_OUT_OF_RANGE, 5));
+        next(sent).response.onError(rejection(ErrorReason.OFFSET_OUT_OF_RANGE, 5));
 
-        assertThat(next(heard)).isEqualTo(ErrorReason.OFFSET_OUT_OF_RANGE);
+        assertThat(next(received)).isEqualTo(ErrorReason.OFFSET_OUT_OF_RANGE);
     }
 
     @Test
-    void nobodyIsWaitedForBeyondTheCallersDeadline() throws Exception {
-        leadership = new Leadership.Nobody(4);
+    void stopsWaitingForLeaderAtCallerDeadline() throws Exception {
+        leadership = new Leadership.NoLeader(4);
 
-        ask(30);
+        start(30);
 
-        assertThat(next(heard)).isEqualTo(ErrorReason.NO_LEADER);
+        assertThat(next(received)).isEqualTo(ErrorReason.NO_LEADER);
     }
 }

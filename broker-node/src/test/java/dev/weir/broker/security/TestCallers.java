@@ -7,18 +7,19 @@ import java.net.InetSocketAddress;
 public final class TestCallers {
 
     /// A client that waits for ever.
-    public static final Caller ANONYMOUS = client("anonymous", Caller.NO_DEADLINE);
+    public static final RequestContext ANONYMOUS = client("anonymous", RequestContext.NO_DEADLINE);
 
     private TestCallers() {}
 
     /// @param deadlineMs monotonic
-    public static Caller client(String name, long deadlineMs) {
-        return new Caller(new Principal(name), "test", address(), deadlineMs, false);
+    public static RequestContext client(String name, long deadlineMs) {
+        return new RequestContext(new Principal(name), "test", address(), deadlineMs, false);
     }
 
     /// A node that calls for its client.
-    public static Caller node() {
-        return new Caller(Principal.ANONYMOUS, "test", address(), Caller.NO_DEADLINE, true);
+    public static RequestContext node() {
+        return new RequestContext(
+                Principal.ANONYMOUS, "test", address(), RequestContext.NO_DEADLINE, true);
     }
 
     private static InetSocketAddress address() {

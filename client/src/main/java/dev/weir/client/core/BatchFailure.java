@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface BatchFailure {
 
     /// It is not stored, and will not be.
-    record Refused(RuntimeException cause) implements BatchFailure {}
+    record Rejected(RuntimeException cause) implements BatchFailure {}
 
     /// The delivery timeout passed.
     ///

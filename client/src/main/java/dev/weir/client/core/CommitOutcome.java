@@ -12,11 +12,11 @@ public sealed interface CommitOutcome {
     /// Nothing is stored; the same may be asked again.
     ///
     /// @param delayMs not before this has passed
-    record Again(long delayMs) implements CommitOutcome {}
+    record Retry(long delayMs) implements CommitOutcome {}
 
     /// Some offsets will not be stored.
     ///
     /// @param partitions whose
-    record Refused(Set<GroupPartition> partitions, RuntimeException cause)
+    record Rejected(Set<GroupTopicPartition> partitions, RuntimeException cause)
             implements CommitOutcome {}
 }

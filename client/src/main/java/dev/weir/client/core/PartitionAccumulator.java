@@ -27,13 +27,13 @@ import java.util.Queue;
 /// @param <C> what a record's sender is told through
 public final class PartitionAccumulator<C> {
 
-    private static final int STEP_FACTOR = 8;
-    private static final int FIRST_STEP_BYTES = 4 * 1024;
+    private static final int GROWTH_FACTOR = 8;
+    private static final int MIN_BUFFER_BYTES = 4 * 1024;
 
     private final Settings settings;
-    private final Queue<ProducerBatch<C>> full;
-    private @Nullable ProducerBatch<C> open;
-    private int firstMemoryBytes;
+    private final Queue<ProducerBatch<C>> fullBatches;
+    private @Nullable ProducerBatch<C> openBatch;
+    private int initialBufferBytes;
 
     /// What all partitions of a producer have in common.
     ///
@@ -50,68 +50,70 @@ public final class PartitionAccumulator<C> {
 
     /// An accumulator without records.
     ///
-    /// @param full empty; keeps full batches until they are taken
-    public PartitionAccumulator(Settings settings, Queue<ProducerBatch<C>> full) {
+    /// @param fullBatches empty; keeps full batches until they are taken
+    public PartitionAccumulator(Settings settings, Queue<ProducerBatch<C>> fullBatches) {
         this.settings = settings;
-        this.full = full;
-        this.firstMemoryBytes = Math.min(FIRST_STEP_BYTES, settings.batchBytes());
+        this.fullBatches = fullBatches;
+        this.initialBufferBytes = Math.min(MIN_BUFFER_BYTES, settings.batchBytes());
     }
 
     /// Adds a record if the open batch has room.
     ///
-    /// @return `false` if it has none: [#memoryWanted] says how much to bring to [#offerMemory]
+    /// @return `false` if it has none: [#requiredBufferBytes] says how much to bring to
+    ///   [#offerBuffer]
     public boolean tryAppend(
             long timestampMs,
             byte @Nullable [] key,
             byte @Nullable [] value,
             List<RecordHeader> headers,
             C callback) {
-        return open != null && open.tryAppend(timestampMs, key, value, headers, callback);
+        return openBatch != null && openBatch.tryAppend(timestampMs, key, value, headers, callback);
     }
 
     /// How much memory the next append of a record needs.
     ///
-    /// @param aloneBytes size of a batch with this record alone
-    ///   ([RecordBatchBuilder#sizeBytesOfOne])
-    public int memoryWanted(int aloneBytes) {
-        if (open != null) {
+    /// @param singleBatchBytes size of a batch with this record alone
+    ///   ([RecordBatchBuilder#singleRecordBatchBytes])
+    public int requiredBufferBytes(int singleBatchBytes) {
+        if (openBatch != null) {
             // Headers of the record and deltas may take a few bytes more than in a batch of its
             // own.
-            long together = (long) open.sizeBytes() + aloneBytes;
-            if (open.memory().length < settings.batchBytes() && together <= settings.batchBytes()) {
-                return step((int) together);
+            long combinedBytes = (long) openBatch.sizeBytes() + singleBatchBytes;
+            if (openBatch.buffer().length < settings.batchBytes()
+                    && combinedBytes <= settings.batchBytes()) {
+                return roundUpBufferSize((int) combinedBytes);
             }
         }
         return Math.max(
-                step(aloneBytes),
-                aloneBytes <= settings.batchBytes() ? firstMemoryBytes : aloneBytes);
+                roundUpBufferSize(singleBatchBytes),
+                singleBatchBytes <= settings.batchBytes() ? initialBufferBytes : singleBatchBytes);
     }
 
     /// Brings memory: the open batch moves into it if it can grow, else it is full and a new one
     /// begins.
     ///
-    /// @param memory of a size that [#memoryWanted] asked for
-    /// @param aloneBytes size of a batch with the record alone
+    /// @param buffer of a size that [#requiredBufferBytes] asked for
+    /// @param singleBatchBytes size of a batch with the record alone
     /// @param nowNs monotonic time
     /// @param flushEpoch mark for the batch if one begins
     /// @return memory that is not needed any more; `null` if none
-    public byte @Nullable [] offerMemory(
-            byte[] memory, int aloneBytes, long nowNs, long flushEpoch) {
-        if (open != null) {
-            long together = (long) open.sizeBytes() + aloneBytes;
-            if (memory.length > open.memory().length
-                    && together <= memory.length
-                    && together <= settings.batchBytes()) {
-                firstMemoryBytes = Math.max(firstMemoryBytes, memory.length);
-                return open.moveTo(memory);
+    public byte @Nullable [] offerBuffer(
+            byte[] buffer, int singleBatchBytes, long nowNs, long flushEpoch) {
+        if (openBatch != null) {
+            long combinedBytes = (long) openBatch.sizeBytes() + singleBatchBytes;
+            if (buffer.length > openBatch.buffer().length
+                    && combinedBytes <= buffer.length
+                    && combinedBytes <= settings.batchBytes()) {
+                initialBufferBytes = Math.max(initialBufferBytes, buffer.length);
+                return openBatch.moveTo(buffer);
             }
-            firstMemoryBytes = firstStepFor(open);
-            full.add(open);
+            initialBufferBytes = initialBufferBytesAfter(openBatch);
+            fullBatches.add(openBatch);
         }
-        open =
+        openBatch =
                 new ProducerBatch<>(
                         settings.compression(),
-                        memory,
+                        buffer,
                         nowNs,
                         nowNs + settings.deliveryTimeoutNs(),
                         flushEpoch);
@@ -120,41 +122,43 @@ public final class PartitionAccumulator<C> {
 
     /// Whether there is no record.
     public boolean isEmpty() {
-        return open == null && full.isEmpty();
+        return openBatch == null && fullBatches.isEmpty();
     }
 
     /// When a batch may be taken: now if one is full, else when the open one has lingered.
     ///
     /// @return monotonic time; `Long.MAX_VALUE` without records
     public long readyAtNs(long nowNs) {
-        if (!full.isEmpty()) {
+        if (!fullBatches.isEmpty()) {
             return nowNs;
         }
-        return open == null || open.recordCount() == 0
+        return openBatch == null || openBatch.recordCount() == 0
                 ? Long.MAX_VALUE
-                : open.createdNs() + settings.lingerNs();
+                : openBatch.createdNs() + settings.lingerNs();
     }
 
     /// Takes the oldest full batch.
     ///
-    /// @param isExpired takes it only if its deadline has passed
+    /// @param onlyIfExpired takes it only if its deadline has passed
     /// @return `null` if there is none
-    public @Nullable ProducerBatch<C> pollFull(long nowNs, boolean isExpired) {
-        var oldest = full.peek();
-        return oldest == null || (isExpired && !oldest.isExpired(nowNs)) ? null : full.poll();
+    public @Nullable ProducerBatch<C> pollFull(long nowNs, boolean onlyIfExpired) {
+        var oldest = fullBatches.peek();
+        return oldest == null || (onlyIfExpired && !oldest.isExpired(nowNs))
+                ? null
+                : fullBatches.poll();
     }
 
     /// Takes the oldest batch that is full or has lingered.
     ///
-    /// @param isHurried takes an open batch at once: a flush, or memory is short
+    /// @param ignoreLinger takes an open batch at once: a flush, or memory is short
     /// @return `null` if there is none
-    public @Nullable ProducerBatch<C> poll(long nowNs, boolean isHurried) {
-        if (!full.isEmpty()) {
-            return full.poll();
+    public @Nullable ProducerBatch<C> poll(long nowNs, boolean ignoreLinger) {
+        if (!fullBatches.isEmpty()) {
+            return fullBatches.poll();
         }
-        if (open == null
-                || open.recordCount() == 0
-                || (!isHurried && nowNs - readyAtNs(nowNs) < 0)) {
+        if (openBatch == null
+                || openBatch.recordCount() == 0
+                || (!ignoreLinger && nowNs - readyAtNs(nowNs) < 0)) {
             return null;
         }
         return takeOpen();
@@ -164,33 +168,33 @@ public final class PartitionAccumulator<C> {
     ///
     /// @return `null` if it has not
     public @Nullable ProducerBatch<C> pollExpired(long nowNs) {
-        if (!full.isEmpty()) {
+        if (!fullBatches.isEmpty()) {
             return pollFull(nowNs, true);
         }
-        return open == null || open.recordCount() == 0 || !open.isExpired(nowNs)
+        return openBatch == null || openBatch.recordCount() == 0 || !openBatch.isExpired(nowNs)
                 ? null
                 : takeOpen();
     }
 
     private @Nullable ProducerBatch<C> takeOpen() {
-        var batch = open;
-        open = null;
+        var batch = openBatch;
+        openBatch = null;
         if (batch != null) {
             // The next one begins where this one ended, so steady traffic never grows and sparse
             // traffic shrinks.
-            firstMemoryBytes = firstStepFor(batch);
+            initialBufferBytes = initialBufferBytesAfter(batch);
         }
         return batch;
     }
 
-    private int firstStepFor(ProducerBatch<C> last) {
-        return Math.min(step(last.sizeBytes()), settings.batchBytes());
+    private int initialBufferBytesAfter(ProducerBatch<C> last) {
+        return Math.min(roundUpBufferSize(last.sizeBytes()), settings.batchBytes());
     }
 
-    private int step(int bytes) {
-        long step = FIRST_STEP_BYTES;
+    private int roundUpBufferSize(int bytes) {
+        long step = MIN_BUFFER_BYTES;
         while (step < bytes) {
-            step *= STEP_FACTOR;
+            step *= GROWTH_FACTOR;
         }
         return (int) Math.max(bytes, Math.min(step, settings.batchBytes()));
     }

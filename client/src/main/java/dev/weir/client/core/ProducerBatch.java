@@ -24,23 +24,23 @@ public final class ProducerBatch<C> {
     private final long deadlineNs;
     private final long flushEpoch;
     private final List<C> callbacks = new ArrayList<>();
-    private byte[] memory;
+    private byte[] buffer;
     private @Nullable ByteBuffer bytes;
 
     /// An empty batch.
     ///
-    /// @param memory all that it may become, in bytes
+    /// @param buffer all that it may become, in bytes
     /// @param createdNs monotonic time
     /// @param deadlineNs monotonic time by which it is to be answered
     /// @param flushEpoch the shell's mark, given back as it is
     ProducerBatch(
             Compression compression,
-            byte[] memory,
+            byte[] buffer,
             long createdNs,
             long deadlineNs,
             long flushEpoch) {
-        this.builder = new RecordBatchBuilder(compression, memory.length, memory);
-        this.memory = memory;
+        this.builder = new RecordBatchBuilder(compression, buffer.length, buffer);
+        this.buffer = buffer;
         this.createdNs = createdNs;
         this.deadlineNs = deadlineNs;
         this.flushEpoch = flushEpoch;
@@ -61,14 +61,14 @@ public final class ProducerBatch<C> {
 
     /// @return the memory before
     byte[] moveTo(byte[] larger) {
-        memory = larger;
+        buffer = larger;
         return builder.moveTo(larger);
     }
 
     /// Gives the batch its identity; seals it the first time.
     ///
     /// @param identity `null`: unsequenced
-    void identify(@Nullable ProducerIdentity identity, int baseSequence) {
+    void setProducerState(@Nullable ProducerIdAndEpoch identity, int baseSequence) {
         if (bytes == null) {
             if (identity != null) {
                 builder.producer(identity.producerId(), identity.producerEpoch(), baseSequence);
@@ -113,8 +113,8 @@ public final class ProducerBatch<C> {
     }
 
     /// The array it is built in; counts against the producer's memory until the batch is answered.
-    public byte[] memory() {
-        return memory;
+    public byte[] buffer() {
+        return buffer;
     }
 
     /// The mark that the shell gave it.

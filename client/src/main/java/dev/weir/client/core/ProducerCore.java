@@ -17,7 +17,8 @@ import java.util.Set;
 /// sequence, and what an answer or its absence means.
 ///
 /// The shell reports events, each with the time, and carries out the effects in order. At most one
-/// stream a node. Order and sequences are [PartitionSends]' rules, credit is [NodeStream]'s.
+/// stream a node. Order and sequences are [PartitionSendQueue]' rules, credit is
+/// [ProduceStreamState]'s.
 ///
 /// @param <C> what a record's sender is told through
 public final class ProducerCore<C> {
@@ -28,27 +29,27 @@ public final class ProducerCore<C> {
     /// How a producer sends.
     ///
     /// @param isIdempotent whether batches are sequenced
-    /// @param isAnswered `false`: `acks=none`
-    /// @param inFlightMax unanswered batches of one partition
+    /// @param expectsResponse `false`: `acks=none`
+    /// @param maxInFlight unanswered batches of one partition
     /// @param requestTimeoutNs silence after which a stream is given up
     /// @param seed of the spread of delays
     public record Settings(
             boolean isIdempotent,
-            boolean isAnswered,
-            int inFlightMax,
+            boolean expectsResponse,
+            int maxInFlight,
             long requestTimeoutNs,
             long seed) {}
 
     private final Settings settings;
-    private final Map<TopicPartition, PartitionSends<C>> partitions = new LinkedHashMap<>();
-    private final LeaderLookups lookups;
-    private final IdentityLease identity;
-    private final BatchAnswers<C> answers;
-    private final NodeStreams<C> streams;
+    private final Map<TopicPartition, PartitionSendQueue<C>> partitions = new LinkedHashMap<>();
+    private final LeaderLookupThrottle lookups;
+    private final ProducerIdManager identity;
+    private final BatchCompletionHandler<C> completions;
+    private final ProduceStreamManager<C> streams;
     private final List<ProducerEffect<C>> effects = new ArrayList<>();
-    private final Set<PartitionSends<C>> active = new LinkedHashSet<>();
+    private final Set<PartitionSendQueue<C>> active = new LinkedHashSet<>();
     private final Map<String, TopicSize> sizes = new HashMap<>();
-    private @Nullable RuntimeException fatal;
+    private @Nullable RuntimeException fatalError;
 
     /// @param cause what is said of partitions beyond
     private record TopicSize(int partitions, RuntimeException cause) {}
@@ -56,41 +57,42 @@ public final class ProducerCore<C> {
     /// A producer without partitions, streams or identity.
     public ProducerCore(Settings settings) {
         this.settings = settings;
-        this.lookups = new LeaderLookups(settings.seed());
-        this.identity = new IdentityLease(RetryBackoff.forStreams(settings.seed()));
-        this.answers = new BatchAnswers<>(identity, effects);
-        this.streams = new NodeStreams<>(settings, identity, effects);
+        this.lookups = new LeaderLookupThrottle(settings.seed());
+        this.identity = new ProducerIdManager(RetryBackoff.forStreams(settings.seed()));
+        this.completions = new BatchCompletionHandler<>(identity, effects);
+        this.streams = new ProduceStreamManager<>(settings, identity, effects);
     }
 
     /// Whether a partition's next batch may be brought to [#onBatch].
-    public boolean hasRoom(TopicPartition partition) {
-        var sends = partitions.get(partition);
-        return sends == null || sends.hasRoom();
+    public boolean hasCapacity(TopicPartition partition) {
+        var queue = partitions.get(partition);
+        return queue == null || queue.hasCapacity();
     }
 
     /// Whether a topic has batches without an answer. What is known of its partitions' sequences
     /// stays also without: begun anew, they would let new records pass for old ones.
     public boolean hasBatches(String topic) {
-        return active.stream().anyMatch(sends -> sends.id.topic().equals(topic));
+        return active.stream().anyMatch(queue -> queue.id.topic().equals(topic));
     }
 
     /// Whether time alone can bring about effects soon: something waits for a delay to pass.
     public boolean isWaiting() {
-        return active.stream().anyMatch(sends -> sends.isWaiting() || streams.isShut(sends.node()));
+        return active.stream()
+                .anyMatch(queue -> queue.isWaiting() || streams.isClosed(queue.node()));
     }
 
     /// Why a partition does not get on: what its last attempt, or the way to its node, failed with.
     /// `null`: nothing did since the last answer.
     public @Nullable RuntimeException lastFailure(TopicPartition partition) {
-        var sends = partitions.get(partition);
-        return sends == null ? null : sends.lastFailure();
+        var queue = partitions.get(partition);
+        return queue == null ? null : queue.lastFailure();
     }
 
     /// Why a partition with batches that wait does not get on; `null`: nothing failed.
     public @Nullable RuntimeException lastFailure() {
-        for (var sends : active) {
-            if (sends.lastFailure() != null) {
-                return sends.lastFailure();
+        for (var queue : active) {
+            if (queue.lastFailure() != null) {
+                return queue.lastFailure();
             }
         }
         return null;
@@ -99,16 +101,17 @@ public final class ProducerCore<C> {
     /// A batch was filled, and its partition has room for it.
     public List<ProducerEffect<C>> onBatch(
             TopicPartition partition, ProducerBatch<C> batch, long nowNs) {
-        if (fatal != null) {
+        if (fatalError != null) {
             effects.add(
-                    new ProducerEffect.Failed<>(partition, batch, new BatchFailure.Refused(fatal)));
-            return take();
+                    new ProducerEffect.Failed<>(
+                            partition, batch, new BatchFailure.Rejected(fatalError)));
+            return drainEffects();
         }
-        var sends = partition(partition);
-        sends.add(batch);
-        active.add(sends);
-        pump(nowNs);
-        return take();
+        var queue = partition(partition);
+        queue.add(batch);
+        active.add(queue);
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// A node said who leads a topic's partitions.
@@ -117,17 +120,17 @@ public final class ProducerCore<C> {
     /// come after it, and every answer to that as often again.
     ///
     /// @param leaders where to send each partition's batches; what is left out stays where it is
-    /// @param areAll whether all have; else it is asked again later
+    /// @param isComplete whether all have; else it is asked again later
     public List<ProducerEffect<C>> onLeaders(
-            String topic, Map<TopicPartition, String> leaders, boolean areAll, long nowNs) {
-        if (areAll) {
-            lookups.answered(topic, nowNs);
+            String topic, Map<TopicPartition, String> leaders, boolean isComplete, long nowNs) {
+        if (isComplete) {
+            lookups.onSuccess(topic, nowNs);
         } else {
-            lookups.failed(topic, nowNs);
+            lookups.onFailure(topic, nowNs);
         }
-        leaders.forEach((partition, node) -> partition(partition).ledBy(node));
-        pump(nowNs);
-        return take();
+        leaders.forEach((partition, node) -> partition(partition).setLeader(node));
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// A topic has so many partitions now. Only one that was made anew under its name can have
@@ -137,25 +140,25 @@ public final class ProducerCore<C> {
     public List<ProducerEffect<C>> onPartitions(
             String topic, int count, RuntimeException cause, long nowNs) {
         sizes.put(topic, new TopicSize(count, cause));
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// Nobody could say who leads a topic's partitions.
     ///
-    /// @param refusal why there is no sense in asking again; `null`: ask again later
+    /// @param rejection why there is no sense in asking again; `null`: ask again later
     public List<ProducerEffect<C>> onLeadersUnknown(
-            String topic, @Nullable RuntimeException refusal, long nowNs) {
-        lookups.failed(topic, nowNs);
-        if (refusal != null) {
-            for (var sends : List.copyOf(active)) {
-                if (sends.id.topic().equals(topic) && sends.node() == null) {
-                    answers.failAll(sends, refusal);
+            String topic, @Nullable RuntimeException rejection, long nowNs) {
+        lookups.onFailure(topic, nowNs);
+        if (rejection != null) {
+            for (var queue : List.copyOf(active)) {
+                if (queue.id.topic().equals(topic) && queue.node() == null) {
+                    completions.failAll(queue, rejection);
                 }
             }
         }
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// A stream is open.
@@ -164,10 +167,10 @@ public final class ProducerCore<C> {
     public List<ProducerEffect<C>> onStreamOpened(long streamId, long creditBytes, long nowNs) {
         var stream = streams.find(streamId);
         if (stream != null) {
-            stream.opened(creditBytes);
+            stream.onOpened(creditBytes);
         }
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// A stream ended or could not be opened. Every request on it without an answer may have been
@@ -176,17 +179,17 @@ public final class ProducerCore<C> {
             long streamId, RuntimeException cause, long nowNs) {
         var stream = streams.find(streamId);
         if (stream != null) {
-            lose(stream, cause, nowNs);
+            onStreamLost(stream, cause, nowNs);
         }
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// A request had less bytes than were set aside for it.
     public void onSent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         var stream = streams.find(streamId);
         if (stream != null) {
-            stream.giveBack((long) batchBytes + REQUEST_OVERHEAD_BYTES - requestBytes);
+            stream.returnCredit((long) batchBytes + REQUEST_OVERHEAD_BYTES - requestBytes);
         }
     }
 
@@ -195,197 +198,201 @@ public final class ProducerCore<C> {
     /// @param requestId unknown ones bring credit only
     /// @param outcome `null`: no word about a request
     /// @param creditBytes granted with it
-    public List<ProducerEffect<C>> onAnswer(
+    public List<ProducerEffect<C>> onResponse(
             long streamId,
             long requestId,
-            @Nullable ProduceOutcome outcome,
+            @Nullable ProduceAttemptResult outcome,
             long creditBytes,
             long nowNs) {
         var stream = streams.find(streamId);
         if (stream != null && stream.isOpen()) {
-            stream.giveBack(creditBytes);
-            var request = stream.answered(requestId);
+            stream.returnCredit(creditBytes);
+            var request = stream.onResponse(requestId);
             if (request != null && outcome != null) {
-                var end = answers.resolve(request.partition(), request.entry(), outcome, nowNs);
-                if (end != null) {
-                    fail(end);
+                var fatalCause =
+                        completions.resolve(request.partition(), request.entry(), outcome, nowNs);
+                if (fatalCause != null) {
+                    fail(fatalCause);
                 }
             }
         }
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// A producer identity was given.
-    public List<ProducerEffect<C>> onIdentity(ProducerIdentity given, long nowNs) {
-        identity.given(given);
-        pump(nowNs);
-        return take();
+    public List<ProducerEffect<C>> onIdentity(ProducerIdAndEpoch newIdentity, long nowNs) {
+        identity.onSuccess(newIdentity);
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// Handles a failed request for a producer identity. The request is repeated in either case, so
     /// the producer recovers when the cause is gone (as in Kafka since KAFKA-13668).
     ///
-    /// @param refusal a non-retriable error, which fails the batches that wait for the identity
+    /// @param rejection a non-retriable error, which fails the batches that wait for the identity
     ///   now; `null` if the error is retriable
-    public List<ProducerEffect<C>> onIdentityRefused(
-            @Nullable RuntimeException refusal, long nowNs) {
-        identity.notGiven(refusal == null, nowNs);
-        if (refusal != null && !identity.refusedForGood()) {
-            for (var sends : List.copyOf(active)) {
-                if (lacksIdentity(sends)) {
-                    answers.failAll(sends, refusal);
+    public List<ProducerEffect<C>> onIdentityFailed(
+            @Nullable RuntimeException rejection, long nowNs) {
+        identity.onFailure(rejection == null, nowNs);
+        if (rejection != null && !identity.tryFallback()) {
+            for (var queue : List.copyOf(active)) {
+                if (lacksIdentity(queue)) {
+                    completions.failAll(queue, rejection);
                     // Records that have not left the accumulator expire with this cause.
-                    sends.failed(refusal);
+                    queue.recordFailure(rejection);
                 }
             }
         }
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
     /// The producer ends: what is not answered by now fails.
     public List<ProducerEffect<C>> onClosed(RuntimeException cause) {
         fail(cause);
-        streams.endAll();
-        return take();
+        streams.closeAll();
+        return drainEffects();
     }
 
     /// Time passed.
     public List<ProducerEffect<C>> onTick(long nowNs) {
         for (var stream : streams.all()) {
-            if (stream.isSilent(nowNs, settings.requestTimeoutNs())) {
-                streams.end(stream);
-                lose(stream, new IllegalStateException("no answer from " + stream.node()), nowNs);
+            if (stream.isTimedOut(nowNs, settings.requestTimeoutNs())) {
+                streams.close(stream);
+                onStreamLost(
+                        stream,
+                        new IllegalStateException("no answer from " + stream.node()),
+                        nowNs);
             } else {
-                streams.doubt(stream, nowNs).forEach(topic -> askAgain(topic, nowNs));
+                streams.checkOverdue(stream, nowNs).forEach(topic -> refreshLeaders(topic, nowNs));
             }
         }
-        for (var sends : List.copyOf(active)) {
-            for (var entry : sends.expired(nowNs)) {
+        for (var queue : List.copyOf(active)) {
+            for (var entry : queue.expired(nowNs)) {
                 boolean isUnknown = entry.isInFlight || entry.isMaybeStored;
                 effects.add(
                         new ProducerEffect.Failed<>(
-                                sends.id,
+                                queue.id,
                                 entry.batch,
                                 new BatchFailure.TimedOut(
                                         isUnknown,
                                         entry.lastCause == null
-                                                ? sends.lastFailure()
+                                                ? queue.lastFailure()
                                                 : entry.lastCause)));
-                sends.abandon(entry);
+                queue.abandon(entry);
             }
         }
-        pump(nowNs);
-        return take();
+        sendPending(nowNs);
+        return drainEffects();
     }
 
-    private void lose(NodeStream<C> stream, RuntimeException cause, long nowNs) {
-        var touched = streams.lose(stream, cause, nowNs);
-        for (var sends : active) {
-            if (touched.contains(sends) || stream.node().equals(sends.node())) {
+    private void onStreamLost(ProduceStreamState<C> stream, RuntimeException cause, long nowNs) {
+        var affected = streams.onStreamLost(stream, cause, nowNs);
+        for (var queue : active) {
+            if (affected.contains(queue) || stream.node().equals(queue.node())) {
                 // The leader may be another by now; until someone says so the same node is tried.
-                sends.failed(cause);
-                ask(sends.id.topic(), nowNs);
+                queue.recordFailure(cause);
+                requestLeaders(queue.id.topic(), nowNs);
             }
         }
     }
 
-    private void pump(long nowNs) {
+    private void sendPending(long nowNs) {
         streams.beginRound();
         active.removeIf(this::isDone);
-        for (var sends : List.copyOf(active)) {
-            var gone = gone(sends.id);
-            if (fatal != null) {
-                answers.failAll(sends, fatal);
-            } else if (gone != null) {
-                answers.displaceAll(sends, gone);
+        for (var queue : List.copyOf(active)) {
+            var removalCause = removalCause(queue.id);
+            if (fatalError != null) {
+                completions.failAll(queue, fatalError);
+            } else if (removalCause != null) {
+                completions.displaceAll(queue, removalCause);
             } else {
-                pump(sends, nowNs);
+                sendPending(queue, nowNs);
             }
         }
         active.removeIf(this::isDone);
     }
 
-    private boolean isDone(PartitionSends<C> sends) {
-        return sends.isEmpty() && (!sends.needsIdentity() || gone(sends.id) != null);
+    private boolean isDone(PartitionSendQueue<C> queue) {
+        return queue.isEmpty() && (!queue.needsIdentity() || removalCause(queue.id) != null);
     }
 
     /// Why a partition is none any more; `null`: it is one.
-    private @Nullable RuntimeException gone(TopicPartition id) {
+    private @Nullable RuntimeException removalCause(TopicPartition id) {
         var size = sizes.get(id.topic());
         return size == null || id.partition() < size.partitions ? null : size.cause;
     }
 
-    private void pump(PartitionSends<C> sends, long nowNs) {
-        if (!hasIdentity(sends, nowNs)) {
+    private void sendPending(PartitionSendQueue<C> queue, long nowNs) {
+        if (!hasIdentity(queue, nowNs)) {
             return;
         }
-        var node = sends.node();
-        if (node == null || lookups.isOpen(sends.id.topic())) {
-            ask(sends.id.topic(), nowNs);
+        var node = queue.node();
+        if (node == null || lookups.isUnresolved(queue.id.topic())) {
+            requestLeaders(queue.id.topic(), nowNs);
         }
-        if (node != null && streams.carry(sends, node, nowNs)) {
+        if (node != null && streams.sendReady(queue, node, nowNs)) {
             // Last in line for the next credit, so that no partition takes it all.
-            active.remove(sends);
-            active.add(sends);
+            active.remove(queue);
+            active.add(queue);
         }
     }
 
-    private boolean hasIdentity(PartitionSends<C> sends, long nowNs) {
+    private boolean hasIdentity(PartitionSendQueue<C> queue, long nowNs) {
         if (!settings.isIdempotent()) {
             return true;
         }
         var current = identity.current();
-        if (current == null || lacksIdentity(sends)) {
-            if (identity.ask(nowNs)) {
-                effects.add(new ProducerEffect.TakeIdentity<>(identity.predecessor()));
+        if (current == null || lacksIdentity(queue)) {
+            if (identity.tryBeginRequest(nowNs)) {
+                effects.add(new ProducerEffect.InitProducerId<>(identity.predecessor()));
             }
             return false;
         }
-        if (sends.needsIdentity()) {
-            sends.renew(current);
+        if (queue.needsIdentity()) {
+            queue.resetSequence(current);
         }
         return true;
     }
 
-    private boolean lacksIdentity(PartitionSends<C> sends) {
+    private boolean lacksIdentity(PartitionSendQueue<C> queue) {
         var current = identity.current();
-        return current == null || (sends.needsIdentity() && current.equals(sends.identity()));
+        return current == null || (queue.needsIdentity() && current.equals(queue.identity()));
     }
 
-    private void ask(String topic, long nowNs) {
-        if (lookups.ask(topic, nowNs)) {
+    private void requestLeaders(String topic, long nowNs) {
+        if (lookups.tryBeginLookup(topic, nowNs)) {
             effects.add(new ProducerEffect.FindLeaders<>(topic));
         }
     }
 
-    private void askAgain(String topic, long nowNs) {
-        if (lookups.askAgain(topic, nowNs)) {
+    private void refreshLeaders(String topic, long nowNs) {
+        if (lookups.tryBeginRefresh(topic, nowNs)) {
             effects.add(new ProducerEffect.FindLeaders<>(topic));
         }
     }
 
-    private PartitionSends<C> partition(TopicPartition partition) {
+    private PartitionSendQueue<C> partition(TopicPartition partition) {
         return partitions.computeIfAbsent(
                 partition,
                 id ->
-                        new PartitionSends<>(
+                        new PartitionSendQueue<>(
                                 id,
-                                settings.inFlightMax(),
+                                settings.maxInFlight(),
                                 RetryBackoff.forStreams(settings.seed() + partitions.size())));
     }
 
     private void fail(RuntimeException cause) {
-        fatal = cause;
-        for (var sends : List.copyOf(active)) {
-            answers.failAll(sends, cause);
+        fatalError = cause;
+        for (var queue : List.copyOf(active)) {
+            completions.failAll(queue, cause);
         }
     }
 
-    private List<ProducerEffect<C>> take() {
-        var taken = List.copyOf(effects);
+    private List<ProducerEffect<C>> drainEffects() {
+        var drained = List.copyOf(effects);
         effects.clear();
-        return taken;
+        return drained;
     }
 }

@@ -20,17 +20,17 @@ public sealed interface ProducerEffect<C> {
     record OpenStream<C>(String node, long streamId) implements ProducerEffect<C> {}
 
     /// Gives a stream up. Nothing more of it is of interest.
-    record EndStream<C>(long streamId) implements ProducerEffect<C> {}
+    record CloseStream<C>(long streamId) implements ProducerEffect<C> {}
 
     /// Finds out whether a node that owes an answer can be reached at all. If it cannot, its stream
     /// ends ([ProducerCore#onStreamEnded]) and what is meant for it goes another way.
-    record Suspect<C>(String node) implements ProducerEffect<C> {}
+    record ProbeNode<C>(String node) implements ProducerEffect<C> {}
 
     /// Takes a producer id, or the next epoch of one: answered by [ProducerCore#onIdentity] or
-    /// [ProducerCore#onIdentityRefused].
+    /// [ProducerCore#onIdentityFailed].
     ///
     /// @param last the identity to follow; `null` for a new one
-    record TakeIdentity<C>(@Nullable ProducerIdentity last) implements ProducerEffect<C> {}
+    record InitProducerId<C>(@Nullable ProducerIdAndEpoch last) implements ProducerEffect<C> {}
 
     /// Asks who leads a topic's partitions: answered by [ProducerCore#onLeaders] or
     /// [ProducerCore#onLeadersUnknown].
@@ -38,7 +38,7 @@ public sealed interface ProducerEffect<C> {
 
     /// Tells the senders of a batch's records, and takes its memory back.
     record Delivered<C>(
-            TopicPartition partition, ProducerBatch<C> batch, Acknowledgement acknowledgement)
+            TopicPartition partition, ProducerBatch<C> batch, ProduceAck acknowledgement)
             implements ProducerEffect<C> {}
 
     /// The batch's partition is gone with its topic, and another topic has the name now. It is not

@@ -9,23 +9,23 @@ public final class RetryBackoff {
 
     private static final int JITTER_PERCENT = 20;
 
-    private final long firstMs;
-    private final long largestMs;
+    private final long initialMs;
+    private final long maxMs;
     private long seed;
     private long nextMs;
 
     /// A backoff at its first delay.
     ///
-    /// @param firstMs first delay before its spread, at least 1
-    /// @param largestMs largest delay before its spread
-    public RetryBackoff(long firstMs, long largestMs, long seed) {
-        if (firstMs < 1 || largestMs < firstMs) {
-            throw new IllegalArgumentException("firstMs " + firstMs + ", largestMs " + largestMs);
+    /// @param initialMs first delay before its spread, at least 1
+    /// @param maxMs largest delay before its spread
+    public RetryBackoff(long initialMs, long maxMs, long seed) {
+        if (initialMs < 1 || maxMs < initialMs) {
+            throw new IllegalArgumentException("firstMs " + initialMs + ", largestMs " + maxMs);
         }
-        this.firstMs = firstMs;
-        this.largestMs = largestMs;
+        this.initialMs = initialMs;
+        this.maxMs = maxMs;
         this.seed = seed;
-        this.nextMs = firstMs;
+        this.nextMs = initialMs;
     }
 
     /// 50 ms to 100 ms: questions that someone waits for, and a node that starts is there in about
@@ -48,14 +48,14 @@ public final class RetryBackoff {
     /// The delay before the next attempt, in milliseconds. Each call counts as one failed attempt.
     public long nextDelayMs() {
         long delay = nextMs;
-        nextMs = Math.min(largestMs, nextMs * 2);
-        long spread = delay * JITTER_PERCENT / 100;
-        return spread == 0 ? delay : delay - spread + Math.floorMod(nextRandom(), 2 * spread + 1);
+        nextMs = Math.min(maxMs, nextMs * 2);
+        long jitter = delay * JITTER_PERCENT / 100;
+        return jitter == 0 ? delay : delay - jitter + Math.floorMod(nextRandom(), 2 * jitter + 1);
     }
 
     /// Begins again at the first delay: an attempt succeeded.
     public void reset() {
-        nextMs = firstMs;
+        nextMs = initialMs;
     }
 
     // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014).

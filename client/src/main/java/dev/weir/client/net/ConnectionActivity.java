@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// peer from a dead one. gRPC reports only complete messages, and a ping or a small request waits
 /// behind a large message for as long as the link needs to carry it.
 ///
-/// Every connection of [WideFrames] has one, in its transport attributes. It also keeps the
+/// Every connection of [LargeHttp2Frames] has one, in its transport attributes. It also keeps the
 /// keepalive of both ends from closing a connection during a long transfer:
 /// - Every read counts for gRPC's keepalive. By itself gRPC ignores incomplete frames and window
 ///   updates, which are all that the sender of a large message receives.
@@ -33,7 +33,7 @@ public final class ConnectionActivity {
 
     /// The smallest number of bytes that indicates message data. HTTP/2's pings and window updates
     /// have at most 17 bytes, and a full TCP segment has at least 536.
-    public static final int DATA_BYTES_MIN = 512;
+    public static final int MIN_DATA_BYTES = 512;
 
     private static final Attributes.Key<ConnectionActivity> KEY =
             Attributes.Key.create("weir-connection-activity");
@@ -84,7 +84,7 @@ public final class ConnectionActivity {
         private boolean hasWritten = true;
 
         /// The time of the first read after the last write.
-        private long unansweredSinceNs;
+        private long readOnlySinceNs;
 
         Handler(GrpcHttp2ConnectionHandler http2, boolean isServer) {
             this.http2 = http2;
@@ -120,32 +120,37 @@ public final class ConnectionActivity {
             receivedBytes = total;
             if (hasWritten) {
                 hasWritten = false;
-                unansweredSinceNs = nowNs;
+                readOnlySinceNs = nowNs;
             }
             ctx.fireChannelRead(message);
-            var at = ctx.pipeline().context(http2);
-            if (at == null) {
+            var http2Context = ctx.pipeline().context(http2);
+            if (http2Context == null) {
                 return;
             }
-            resetKeepAlive(at);
-            boolean isPingDue = !hasWritten && nowNs - unansweredSinceNs >= PROGRESS_PING_NS;
-            if (isServer && isPingDue && size >= DATA_BYTES_MIN) {
+            resetKeepAlive(http2Context);
+            boolean isPingDue = !hasWritten && nowNs - readOnlySinceNs >= PROGRESS_PING_NS;
+            if (isServer && isPingDue && size >= MIN_DATA_BYTES) {
                 // HTTP/2 flushes when the read is complete. A failed write closes the connection.
                 var unused =
-                        http2.encoder().writePing(at, false, KEEPALIVE_PAYLOAD, at.newPromise());
+                        http2.encoder()
+                                .writePing(
+                                        http2Context,
+                                        false,
+                                        KEEPALIVE_PAYLOAD,
+                                        http2Context.newPromise());
                 // The ping is no response, so the next one is due an interval from now.
                 hasWritten = false;
-                unansweredSinceNs = nowNs;
+                readOnlySinceNs = nowNs;
             }
         }
 
         /// Reports a frame to gRPC whose only effect on this side is to restart the keepalive.
-        private void resetKeepAlive(ChannelHandlerContext at) throws Http2Exception {
+        private void resetKeepAlive(ChannelHandlerContext http2Context) throws Http2Exception {
             var frames = http2.decoder().frameListener();
             if (isServer) {
-                frames.onPingAckRead(at, KEEPALIVE_PAYLOAD);
+                frames.onPingAckRead(http2Context, KEEPALIVE_PAYLOAD);
             } else {
-                frames.onPingRead(at, KEEPALIVE_PAYLOAD);
+                frames.onPingRead(http2Context, KEEPALIVE_PAYLOAD);
             }
         }
     }

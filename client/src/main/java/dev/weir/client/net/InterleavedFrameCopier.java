@@ -15,8 +15,8 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 /// **Threading:** the connection's event loop.
 final class InterleavedFrameCopier extends Http2FrameListenerDecorator {
 
-    private static final int STREAMS_MIN = 8;
-    private static final int FRAME_BYTES_MAX = 64 << 10;
+    private static final int MIN_STREAMS = 8;
+    private static final int MAX_FRAME_BYTES = 64 << 10;
 
     private final Http2Connection connection;
 
@@ -35,7 +35,7 @@ final class InterleavedFrameCopier extends Http2FrameListenerDecorator {
             ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean isLast)
             throws Http2Exception {
         int sizeBytes = data.readableBytes();
-        if (isLast || sizeBytes > FRAME_BYTES_MAX || connection.numActiveStreams() < STREAMS_MIN) {
+        if (isLast || sizeBytes > MAX_FRAME_BYTES || connection.numActiveStreams() < MIN_STREAMS) {
             return super.onDataRead(ctx, streamId, data, padding, isLast);
         }
         var copy =

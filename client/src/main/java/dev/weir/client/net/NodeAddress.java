@@ -17,18 +17,18 @@ import java.util.regex.Pattern;
 /// @param port up to 65535
 public record NodeAddress(String host, int port) {
 
-    private static final Pattern FORM =
+    private static final Pattern PATTERN =
             Pattern.compile(
                     "(?:\\[([0-9a-fA-F:.]+(?:%[\\w.-]+)?)]|([^\\s:,/\\[\\]]+)):([0-9]{1,5})");
 
-    private static final int PORT_MAX = 65_535;
+    private static final int MAX_PORT = 65_535;
 
     /// Reads an address.
     ///
     /// @throws IllegalArgumentException it is none; the message begins with the text
     public static NodeAddress parse(String text) {
-        var matcher = FORM.matcher(text);
-        if (!matcher.matches() || Integer.parseInt(matcher.group(3)) > PORT_MAX) {
+        var matcher = PATTERN.matcher(text);
+        if (!matcher.matches() || Integer.parseInt(matcher.group(3)) > MAX_PORT) {
             throw new IllegalArgumentException("'" + text + "' is not HOST:PORT");
         }
         var host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
@@ -37,10 +37,10 @@ public record NodeAddress(String host, int port) {
 
     /// Begins a channel that looks the host up again whenever a connection ends or fails, so that a
     /// node which comes back at another IP address is found.
-    public NettyChannelBuilder channel(ChannelCredentials credentials) {
-        NodeNames.register();
+    public NettyChannelBuilder channelBuilder(ChannelCredentials credentials) {
+        NodeNameResolverProvider.register();
         try {
-            var target = new URI(NodeNames.SCHEME, "", "/" + this, null);
+            var target = new URI(NodeNameResolverProvider.SCHEME, "", "/" + this, null);
             return NettyChannelBuilder.forTarget(target.toString(), credentials);
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException("'" + this + "' cannot be connected to", e);

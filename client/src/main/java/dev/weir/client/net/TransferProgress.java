@@ -22,6 +22,6 @@ public final class TransferProgress {
     public boolean hasAdvanced() {
         long before = countedBytes;
         countedBytes = connection.get().receivedBytes();
-        return countedBytes - before >= ConnectionActivity.DATA_BYTES_MIN;
+        return countedBytes - before >= ConnectionActivity.MIN_DATA_BYTES;
     }
 }

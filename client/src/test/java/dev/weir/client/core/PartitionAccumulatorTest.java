@@ -18,11 +18,11 @@ class PartitionAccumulatorTest {
     private static final long LINGER_NS = 5_000_000;
     private static final long TIMEOUT_NS = 1_000_000_000;
 
-    private final List<Integer> memoryTaken = new ArrayList<>();
+    private final List<Integer> allocatedSizes = new ArrayList<>();
     private PartitionAccumulator<Integer> accumulator = accumulator(BATCH_BYTES);
 
     @Test
-    void aBatchIsReadyWhenItHasLingeredAndNotBefore() {
+    void batchIsReadyOnlyAfterLinger() {
         append(100, 0);
 
         assertThat(accumulator.readyAtNs(1)).isEqualTo(LINGER_NS);
@@ -33,7 +33,7 @@ class PartitionAccumulatorTest {
     }
 
     @Test
-    void aHurryTakesAnOpenBatchAtOnce() {
+    void ignoreLingerDrainsOpenBatch() {
         append(100, 0);
 
         assertThat(accumulator.poll(0, true)).isNotNull();
@@ -41,7 +41,7 @@ class PartitionAccumulatorTest {
     }
 
     @Test
-    void aFullBatchIsReadyAtOnceAndBatchesComeInOrder() {
+    void fullBatchesAreReadyImmediatelyAndInOrder() {
         for (int i = 0; i < 200; i++) {
             append(1_000, 0);
         }
@@ -59,21 +59,21 @@ class PartitionAccumulatorTest {
     }
 
     @Test
-    void aQuietPartitionTakesLittleMemoryAndABusyOneStartsWithAll() {
+    void bufferSizeAdaptsToTraffic() {
         append(100, 0);
-        assertThat(memoryTaken).containsExactly(4 * 1024);
+        assertThat(allocatedSizes).containsExactly(4 * 1024);
         accumulator.poll(0, true);
 
-        memoryTaken.clear();
+        allocatedSizes.clear();
         for (int i = 0; i < 200; i++) {
             append(1_000, 0);
         }
-        assertThat(memoryTaken).startsWith(4 * 1024, 32 * 1024, BATCH_BYTES, BATCH_BYTES);
-        assertThat(memoryTaken.subList(2, memoryTaken.size())).containsOnly(BATCH_BYTES);
+        assertThat(allocatedSizes).startsWith(4 * 1024, 32 * 1024, BATCH_BYTES, BATCH_BYTES);
+        assertThat(allocatedSizes.subList(2, allocatedSizes.size())).containsOnly(BATCH_BYTES);
     }
 
     @Test
-    void noBatchIsLargerThanItsLimitWhateverTheRecordsAre() {
+    void multiRecordBatchNeverExceedsBatchSize() {
         for (int seed = 0; seed < 300; seed++) {
             var random = new Random(seed);
             int batchBytes = 1_024 + random.nextInt(10_000);
@@ -96,7 +96,7 @@ class PartitionAccumulatorTest {
     }
 
     @Test
-    void aBatchExpiresWithItsFirstRecord() {
+    void batchDeadlineStartsAtFirstRecord() {
         append(100, 7);
         append(100, 500);
 
@@ -115,11 +115,12 @@ class PartitionAccumulatorTest {
 
     private void append(int valueBytes, long nowNs) {
         var value = new byte[valueBytes];
-        int alone = (int) RecordBatchBuilder.sizeBytesOfOne(null, value, List.of());
+        int singleBatchBytes =
+                (int) RecordBatchBuilder.singleRecordBatchBytes(null, value, List.of());
         while (!accumulator.tryAppend(5, null, value, List.of(), appended)) {
-            var memory = new byte[accumulator.memoryWanted(alone)];
-            memoryTaken.add(memory.length);
-            accumulator.offerMemory(memory, alone, nowNs, 0);
+            var memory = new byte[accumulator.requiredBufferBytes(singleBatchBytes)];
+            allocatedSizes.add(memory.length);
+            accumulator.offerBuffer(memory, singleBatchBytes, nowNs, 0);
         }
         appended++;
     }

@@ -7,9 +7,9 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.core.ProducerEffect.Delivered;
 import dev.weir.client.core.ProducerEffect.Failed;
 import dev.weir.client.core.ProducerEffect.FindLeaders;
+import dev.weir.client.core.ProducerEffect.InitProducerId;
 import dev.weir.client.core.ProducerEffect.OpenStream;
 import dev.weir.client.core.ProducerEffect.Send;
-import dev.weir.client.core.ProducerEffect.TakeIdentity;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 
@@ -36,108 +36,108 @@ class ProducerCoreTest {
 
     @BeforeEach
     void connect() {
-        keep(core.onLeaders(P.topic(), Map.of(P, "node"), true, nowNs));
+        collect(core.onLeaders(P.topic(), Map.of(P, "node"), true, nowNs));
     }
 
     @Test
-    void theFirstBatchAsksForAnIdentityThenForAStreamAndThenIsSent() {
-        bring(batch(2));
-        assertThat(effects).singleElement().isEqualTo(new TakeIdentity<>(null));
+    void firstBatchInitsProducerIdThenOpensStreamThenSends() {
+        submit(batch(2));
+        assertThat(effects).singleElement().isEqualTo(new InitProducerId<>(null));
 
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 0), nowNs));
         assertThat(opened()).hasSize(1);
         assertThat(sends()).isEmpty();
 
-        keep(core.onStreamOpened(1, CREDIT_BYTES, nowNs));
+        collect(core.onStreamOpened(1, CREDIT_BYTES, nowNs));
         var sent = RecordBatch.at(sends().getFirst().batch().bytes(), 0);
         assertThat(sent.producerId()).isEqualTo(9);
         assertThat(sent.baseSequence()).isZero();
     }
 
     @Test
-    void sequencesCountRecords() {
+    void sequenceAdvancesByRecordCount() {
         open();
-        bring(batch(3));
-        bring(batch(1));
-        bring(batch(4));
+        submit(batch(3));
+        submit(batch(1));
+        submit(batch(4));
 
         assertThat(sequences(sends())).containsExactly(1, 4, 5);
     }
 
     @Test
-    void noMoreThanFiveBatchesAreWithoutAnAnswerCountedFromTheFirst() {
+    void limitsWindowToFiveFromOldestUnacknowledgedBatch() {
         open();
         for (int i = 0; i < 5; i++) {
-            bring(batch(1));
+            submit(batch(1));
         }
-        assertThat(core.hasRoom(P)).isFalse();
+        assertThat(core.hasCapacity(P)).isFalse();
         var sends = sends();
-        answer(sends.get(1), accepted(1));
-        answer(sends.get(4), accepted(4));
-        assertThat(core.hasRoom(P)).as("the first is still out").isFalse();
+        respond(sends.get(1), accepted(1));
+        respond(sends.get(4), accepted(4));
+        assertThat(core.hasCapacity(P)).as("the first is still out").isFalse();
 
-        answer(sends.get(0), accepted(0));
+        respond(sends.get(0), accepted(0));
 
-        assertThat(core.hasRoom(P)).isTrue();
+        assertThat(core.hasCapacity(P)).isTrue();
     }
 
     @Test
-    void aFailureOfTheFirstHoldsTheSecondUntilBothCanGoAgainInOrder() {
+    void retriesInOrderAfterInFlightBatchesReturn() {
         open();
-        bring(batch(1));
-        bring(batch(1));
+        submit(batch(1));
+        submit(batch(1));
         var sends = sends();
-        answer(sends.get(0), new ProduceOutcome.Again(false, false, 0, CAUSE));
-        passSeconds(1);
+        respond(sends.get(0), new ProduceAttemptResult.Retry(false, false, 0, CAUSE));
+        advanceSeconds(1);
         assertThat(sends()).as("the second is still on its way").isEmpty();
-        assertThat(core.hasRoom(P)).isFalse();
+        assertThat(core.hasCapacity(P)).isFalse();
 
-        answer(sends.get(1), new ProduceOutcome.OutOfSequence(CAUSE));
-        passSeconds(1);
+        respond(sends.get(1), new ProduceAttemptResult.OutOfSequence(CAUSE));
+        advanceSeconds(1);
 
         assertThat(sequences(sends())).containsExactly(1, 2);
     }
 
     @Test
-    void aLostStreamIsOpenedAgainAndEverythingSentAgainUnderTheSameSequences() {
+    void resendsWithSameSequencesAfterStreamLoss() {
         open();
-        bring(batch(2));
-        bring(batch(1));
+        submit(batch(2));
+        submit(batch(1));
         sends();
-        keep(core.onStreamEnded(streamId, CAUSE, nowNs));
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
         assertThat(lookups()).hasSize(1);
         assertThat(opened()).as("not at once").isEmpty();
 
-        passSeconds(1);
-        keep(core.onStreamOpened(opened().getFirst().streamId(), CREDIT_BYTES, nowNs));
+        advanceSeconds(1);
+        collect(core.onStreamOpened(opened().getFirst().streamId(), CREDIT_BYTES, nowNs));
 
         assertThat(sequences(sends())).containsExactly(1, 3);
     }
 
     @Test
-    void answersOfALostStreamMeanNothing() {
+    void ignoresResponsesFromLostStream() {
         open();
-        bring(batch(1));
+        submit(batch(1));
         var send = sends().getFirst();
-        keep(core.onStreamEnded(streamId, CAUSE, nowNs));
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
 
-        keep(core.onAnswer(send.streamId(), send.requestId(), accepted(0), 100, nowNs));
+        collect(core.onResponse(send.streamId(), send.requestId(), accepted(0), 100, nowNs));
 
         assertThat(delivered()).isEmpty();
     }
 
     @Test
-    void aNodeThatForgotTheProducerIsGivenTheNextEpochFromSequenceZero() {
+    void bumpsEpochAndResetsSequenceOnOutOfSequence() {
         open();
-        bring(batch(1));
-        answer(sends().getFirst(), accepted(0));
-        bring(batch(2));
+        submit(batch(1));
+        respond(sends().getFirst(), accepted(0));
+        submit(batch(2));
 
-        answer(sends().getFirst(), new ProduceOutcome.OutOfSequence(CAUSE));
+        respond(sends().getFirst(), new ProduceAttemptResult.OutOfSequence(CAUSE));
         assertThat(identities())
-                .containsExactly(new TakeIdentity<>(new ProducerIdentity(9, (short) 0)));
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 1), nowNs));
-        passSeconds(1);
+                .containsExactly(new InitProducerId<>(new ProducerIdAndEpoch(9, (short) 0)));
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 1), nowNs));
+        advanceSeconds(1);
 
         var again = RecordBatch.at(sends().getFirst().batch().bytes(), 0);
         assertThat(again.producerEpoch()).isEqualTo((short) 1);
@@ -146,17 +146,17 @@ class ProducerCoreTest {
     }
 
     @Test
-    void aBatchThatMayBeStoredIsNotSentUnderANewEpochWhenTheNodeForgotTheProducer() {
+    void doesNotResendPossiblyStoredBatchUnderNewEpoch() {
         open();
-        bring(batch(1));
-        answer(sends().getFirst(), accepted(0));
-        bring(batch(1));
+        submit(batch(1));
+        respond(sends().getFirst(), accepted(0));
+        submit(batch(1));
         sends();
-        keep(core.onStreamEnded(streamId, CAUSE, nowNs));
-        passSeconds(1);
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
+        advanceSeconds(1);
         reopen();
 
-        answer(sends().getFirst(), new ProduceOutcome.OutOfSequence(CAUSE));
+        respond(sends().getFirst(), new ProduceAttemptResult.OutOfSequence(CAUSE));
 
         assertThat(failed())
                 .singleElement()
@@ -168,18 +168,18 @@ class ProducerCoreTest {
 
     /// It may lie with a replica that leads later: the simulator saw it stored twice.
     @Test
-    void aBatchThatMayBeStoredIsNotSentAgainBehindOneThatWasGivenUp() {
+    void doesNotResendPossiblyStoredBatchAfterSequenceGap() {
         open();
-        bring(batch(1));
-        bring(batch(1));
+        submit(batch(1));
+        submit(batch(1));
         var sends = sends();
-        keep(core.onStreamEnded(streamId, CAUSE, nowNs));
-        passSeconds(1);
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
+        advanceSeconds(1);
         reopen();
         sends = sends();
-        answer(sends.get(0), new ProduceOutcome.Refused(CAUSE));
+        respond(sends.get(0), new ProduceAttemptResult.Rejected(CAUSE));
 
-        answer(sends.get(1), new ProduceOutcome.OutOfSequence(CAUSE));
+        respond(sends.get(1), new ProduceAttemptResult.OutOfSequence(CAUSE));
 
         assertThat(failed())
                 .extracting(failed -> (Object) failed.failure())
@@ -190,104 +190,104 @@ class ProducerCoreTest {
     }
 
     @Test
-    void aRefusedBatchLeavesAGapThatOnlyANewEpochCloses() {
+    void rejectedBatchForcesEpochBump() {
         open();
-        bring(batch(1));
-        bring(batch(1));
+        submit(batch(1));
+        submit(batch(1));
         var sends = sends();
-        answer(sends.get(0), new ProduceOutcome.Refused(CAUSE));
+        respond(sends.get(0), new ProduceAttemptResult.Rejected(CAUSE));
         assertThat(failed()).hasSize(1);
         assertThat(identities()).as("the second is on its way").isEmpty();
 
-        answer(sends.get(1), new ProduceOutcome.OutOfSequence(CAUSE));
+        respond(sends.get(1), new ProduceAttemptResult.OutOfSequence(CAUSE));
 
         assertThat(identities()).hasSize(1);
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 1), nowNs));
-        passSeconds(1);
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 1), nowNs));
+        advanceSeconds(1);
         assertThat(sequences(sends())).containsExactly(0);
     }
 
     @Test
-    void anEpochWhoseAnswerWasLostIsSkipped() {
+    void skipsEpochWhoseResponseWasLost() {
         open();
-        bring(batch(1));
-        answer(sends().getFirst(), new ProduceOutcome.Refused(CAUSE));
+        submit(batch(1));
+        respond(sends().getFirst(), new ProduceAttemptResult.Rejected(CAUSE));
         identities();
-        keep(core.onIdentityRefused(null, nowNs));
-        passSeconds(1);
+        collect(core.onIdentityFailed(null, nowNs));
+        advanceSeconds(1);
         assertThat(identities())
-                .containsExactly(new TakeIdentity<>(new ProducerIdentity(9, (short) 0)));
+                .containsExactly(new InitProducerId<>(new ProducerIdAndEpoch(9, (short) 0)));
 
-        keep(core.onIdentityRefused(CAUSE, nowNs));
-        passSeconds(1);
+        collect(core.onIdentityFailed(CAUSE, nowNs));
+        advanceSeconds(1);
 
         assertThat(identities())
-                .containsExactly(new TakeIdentity<>(new ProducerIdentity(9, (short) 1)));
+                .containsExactly(new InitProducerId<>(new ProducerIdAndEpoch(9, (short) 1)));
     }
 
     @Test
-    void refusedProducerIdFailsWaitingBatchesButNotLaterOnes() {
-        bring(batch(1));
+    void rejectedProducerIdFailsWaitingBatchesButNotLaterOnes() {
+        submit(batch(1));
         identities();
-        keep(core.onIdentityRefused(CAUSE, nowNs));
+        collect(core.onIdentityFailed(CAUSE, nowNs));
         assertThat(failed()).hasSize(1);
 
-        passSeconds(1);
-        bring(batch(1));
-        assertThat(identities()).containsExactly(new TakeIdentity<>(null));
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
-        keep(core.onStreamOpened(1, CREDIT_BYTES, nowNs));
+        advanceSeconds(1);
+        submit(batch(1));
+        assertThat(identities()).containsExactly(new InitProducerId<>(null));
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 0), nowNs));
+        collect(core.onStreamOpened(1, CREDIT_BYTES, nowNs));
 
         assertThat(failed()).isEmpty();
         assertThat(sequences(sends())).containsExactly(0);
     }
 
     @Test
-    void runningProducerRecoversAfterNewEpochAndNewIdWereRefused() {
+    void recoversAfterEpochBumpAndNewIdAreRejected() {
         open();
-        bring(batch(1));
-        answer(sends().getFirst(), new ProduceOutcome.Refused(CAUSE));
+        submit(batch(1));
+        respond(sends().getFirst(), new ProduceAttemptResult.Rejected(CAUSE));
         for (int i = 0; i < 3; i++) {
             assertThat(identities()).hasSize(1);
-            keep(core.onIdentityRefused(CAUSE, nowNs));
-            passSeconds(1);
+            collect(core.onIdentityFailed(CAUSE, nowNs));
+            advanceSeconds(1);
         }
         failed();
 
-        bring(batch(1));
-        keep(core.onIdentity(new ProducerIdentity(10, (short) 0), nowNs));
+        submit(batch(1));
+        collect(core.onIdentity(new ProducerIdAndEpoch(10, (short) 0), nowNs));
 
         assertThat(failed()).isEmpty();
         assertThat(sequences(sends())).containsExactly(0);
     }
 
     @Test
-    void partitionThatWaitsForRefusedProducerIdReportsTheRefusal() {
-        var refusal = new IllegalStateException("not authorized");
+    void lastFailureReportsProducerIdRejection() {
+        var rejection = new IllegalStateException("not authorized");
         open();
-        bring(batch(1));
-        answer(sends().getFirst(), new ProduceOutcome.Refused(CAUSE));
+        submit(batch(1));
+        respond(sends().getFirst(), new ProduceAttemptResult.Rejected(CAUSE));
         for (int i = 0; i < 3; i++) {
-            keep(core.onIdentityRefused(refusal, nowNs));
-            passSeconds(1);
+            collect(core.onIdentityFailed(rejection, nowNs));
+            advanceSeconds(1);
         }
 
-        assertThat(core.lastFailure(P)).isSameAs(refusal);
+        assertThat(core.lastFailure(P)).isSameAs(rejection);
     }
 
     @Test
-    void nothingIsSentBeyondTheCredit() {
-        bring(batch(1));
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
+    void neverSendsBeyondCredit() {
+        submit(batch(1));
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 0), nowNs));
         int oneRequest = batch(1).sizeBytes() + ProducerCore.REQUEST_OVERHEAD_BYTES;
-        keep(core.onStreamOpened(1, oneRequest, nowNs));
-        bring(batch(1));
+        collect(core.onStreamOpened(1, oneRequest, nowNs));
+        submit(batch(1));
         List<Send<String>> first = sends();
         assertThat(first).hasSize(1);
 
-        keep(core.onAnswer(1, -1, null, oneRequest - 1, nowNs));
+        collect(core.onResponse(1, -1, null, oneRequest - 1, nowNs));
         assertThat(sends()).isEmpty();
-        keep(core.onAnswer(1, -1, null, 1, nowNs));
+        collect(core.onResponse(1, -1, null, 1, nowNs));
 
         assertThat(sends()).hasSize(1);
     }
@@ -295,34 +295,34 @@ class ProducerCoreTest {
     @Test
     void reservesCreditForLargeBatch() {
         var other = new TopicPartition(P.topic(), P.partition() + 1);
-        keep(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
+        collect(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 0), nowNs));
         var large =
                 new ProducerBatch<String>(
                         Compression.NONE, new byte[2 << 20], nowNs, nowNs + SECOND_NS, 0);
         assertThat(large.tryAppend(1, null, new byte[2_000_000], List.of(), "")).isTrue();
-        keep(core.onBatch(other, batch(1), nowNs));
-        keep(
+        collect(core.onBatch(other, batch(1), nowNs));
+        collect(
                 core.onStreamOpened(
                         1, large.sizeBytes() + ProducerCore.REQUEST_OVERHEAD_BYTES, nowNs));
         int usedBytes =
                 sends().getFirst().batch().sizeBytes() + ProducerCore.REQUEST_OVERHEAD_BYTES;
 
-        bring(large);
-        keep(core.onBatch(other, batch(1), nowNs));
-        keep(core.onBatch(other, batch(1), nowNs));
+        submit(large);
+        collect(core.onBatch(other, batch(1), nowNs));
+        collect(core.onBatch(other, batch(1), nowNs));
         effects.clear();
-        keep(core.onAnswer(1, -1, null, 2L * usedBytes, nowNs));
+        collect(core.onResponse(1, -1, null, 2L * usedBytes, nowNs));
 
         assertThat(sends()).extracting(Send::batch).containsExactly(large);
     }
 
     @Test
-    void aBatchOutOfTimeIsReportedOnceAndItsLateAnswerIsNot() {
+    void expiredBatchFailsOnceAndIgnoresLateResponse() {
         open();
-        bring(batch(1));
+        submit(batch(1));
         var send = sends().getFirst();
-        passSeconds(6);
+        advanceSeconds(6);
         assertThat(failed())
                 .singleElement()
                 .satisfies(
@@ -330,61 +330,61 @@ class ProducerCoreTest {
                                 assertThat(failed.failure())
                                         .isEqualTo(new BatchFailure.TimedOut(true, null)));
 
-        passSeconds(1);
-        answer(send, accepted(0));
+        advanceSeconds(1);
+        respond(send, accepted(0));
 
         assertThat(failed()).isEmpty();
         assertThat(delivered()).isEmpty();
-        bring(batch(1));
+        submit(batch(1));
         assertThat(sequences(sends())).as("it was stored, so there is no gap").containsExactly(2);
     }
 
     /// Who waits for a minute wants to hear of the full disk before it is over.
     @Test
-    void whatTheLastAttemptFailedWithIsKnownUntilThereIsAnAnswer() {
+    void lastFailureIsKeptUntilSuccess() {
         open();
-        bring(batch(1));
+        submit(batch(1));
         assertThat(core.lastFailure()).isNull();
 
-        answer(sends().getFirst(), new ProduceOutcome.Again(false, false, 0, CAUSE));
+        respond(sends().getFirst(), new ProduceAttemptResult.Retry(false, false, 0, CAUSE));
         assertThat(core.lastFailure()).isSameAs(CAUSE);
 
-        passSeconds(1);
-        answer(sends().getFirst(), accepted(0));
+        advanceSeconds(1);
+        respond(sends().getFirst(), accepted(0));
         assertThat(core.lastFailure(P)).isNull();
     }
 
     @Test
-    void aBatchThatNeverLeftWaitsForWhatKeepsItsPartitionFromItsNode() {
+    void lastFailureReportsStreamErrorForUnsentBatch() {
         open();
-        keep(core.onStreamEnded(streamId, CAUSE, nowNs));
-        passSeconds(1);
-        bring(batch(1));
-        passSeconds(1);
-        keep(core.onStreamEnded(opened().getLast().streamId(), CAUSE, nowNs));
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
+        advanceSeconds(1);
+        submit(batch(1));
+        advanceSeconds(1);
+        collect(core.onStreamEnded(opened().getLast().streamId(), CAUSE, nowNs));
 
         assertThat(core.lastFailure()).isSameAs(CAUSE);
     }
 
     @Test
-    void aSilentStreamIsGivenUp() {
+    void closesStreamAfterRequestTimeout() {
         open();
-        bring(batch(1));
-        passSeconds(11);
+        submit(batch(1));
+        advanceSeconds(11);
 
         assertThat(ended()).hasSize(1);
     }
 
     @Test
-    void aWrongNodeIsLeftWhenTheLeaderIsKnown() {
+    void switchesToNewLeaderAfterNotLeaderError() {
         open();
-        bring(batch(1));
-        answer(sends().getFirst(), new ProduceOutcome.Again(false, true, 0, CAUSE));
+        submit(batch(1));
+        respond(sends().getFirst(), new ProduceAttemptResult.Retry(false, true, 0, CAUSE));
         assertThat(lookups()).hasSize(1);
-        passSeconds(1);
+        advanceSeconds(1);
         assertThat(sends()).isEmpty();
 
-        keep(core.onLeaders(P.topic(), Map.of(P, "other"), true, nowNs));
+        collect(core.onLeaders(P.topic(), Map.of(P, "other"), true, nowNs));
 
         assertThat(opened())
                 .singleElement()
@@ -392,73 +392,77 @@ class ProducerCoreTest {
     }
 
     @Test
-    void aNodeThatOwesAnAnswerForLongIsSuspectedOnceATime() {
+    void probesSlowNodeOncePerInterval() {
         open();
-        bring(batch(1));
+        submit(batch(1));
         var sent = sends().getFirst();
 
-        passMs(200);
-        assertThat(suspects()).isEmpty();
-        passMs(200);
-        passMs(50);
-        assertThat(suspects()).hasSize(1);
-        passMs(300);
-        assertThat(suspects()).hasSize(1);
+        advanceMs(200);
+        assertThat(probes()).isEmpty();
+        advanceMs(200);
+        advanceMs(50);
+        assertThat(probes()).hasSize(1);
+        advanceMs(300);
+        assertThat(probes()).hasSize(1);
 
-        answer(sent, accepted(1));
-        passMs(1_000);
-        assertThat(suspects()).isEmpty();
+        respond(sent, accepted(1));
+        advanceMs(1_000);
+        assertThat(probes()).isEmpty();
     }
 
     @Test
-    void oneAnswerAboutTwoPartitionsLeadsToNoOtherQuestion() {
+    void oneLookupResolvesAllPartitionsOfTopic() {
         var other = new TopicPartition(P.topic(), 1);
         open();
-        keep(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
-        bring(batch(1));
-        keep(core.onBatch(other, batch(1), nowNs));
-        sends().forEach(send -> answer(send, new ProduceOutcome.Again(false, true, 0, CAUSE)));
+        collect(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
+        submit(batch(1));
+        collect(core.onBatch(other, batch(1), nowNs));
+        sends().forEach(
+                        send ->
+                                respond(
+                                        send,
+                                        new ProduceAttemptResult.Retry(false, true, 0, CAUSE)));
         assertThat(lookups()).hasSize(1);
         effects.clear();
 
-        keep(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
+        collect(core.onLeaders(P.topic(), Map.of(P, "node", other, "node"), true, nowNs));
 
         assertThat(lookups()).isEmpty();
     }
 
     /// Identity, stream, and one record stored: the next sequence is 1.
     private void open() {
-        keep(core.onIdentity(new ProducerIdentity(9, (short) 0), nowNs));
-        bring(batch(1));
+        collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 0), nowNs));
+        submit(batch(1));
         reopen();
-        answer(sends().getFirst(), accepted(0));
+        respond(sends().getFirst(), accepted(0));
         effects.clear();
     }
 
     private void reopen() {
         streamId = opened().getLast().streamId();
-        keep(core.onStreamOpened(streamId, CREDIT_BYTES, nowNs));
+        collect(core.onStreamOpened(streamId, CREDIT_BYTES, nowNs));
     }
 
-    private void bring(ProducerBatch<String> batch) {
-        keep(core.onBatch(P, batch, nowNs));
+    private void submit(ProducerBatch<String> batch) {
+        collect(core.onBatch(P, batch, nowNs));
     }
 
-    private void answer(Send<String> send, ProduceOutcome outcome) {
-        keep(core.onAnswer(send.streamId(), send.requestId(), outcome, 0, nowNs));
+    private void respond(Send<String> send, ProduceAttemptResult outcome) {
+        collect(core.onResponse(send.streamId(), send.requestId(), outcome, 0, nowNs));
     }
 
-    private void passSeconds(int seconds) {
+    private void advanceSeconds(int seconds) {
         nowNs += seconds * SECOND_NS;
-        keep(core.onTick(nowNs));
+        collect(core.onTick(nowNs));
     }
 
-    private void passMs(long ms) {
+    private void advanceMs(long ms) {
         nowNs += ms * 1_000_000;
-        keep(core.onTick(nowNs));
+        collect(core.onTick(nowNs));
     }
 
-    private void keep(List<ProducerEffect<String>> more) {
+    private void collect(List<ProducerEffect<String>> more) {
         for (var effect : more) {
             if (effect instanceof Send<String> send) {
                 int bytes = send.batch().sizeBytes();
@@ -473,40 +477,40 @@ class ProducerCoreTest {
     }
 
     private List<Send<String>> sends() {
-        return taken(Send.class);
+        return drainEffects(Send.class);
     }
 
     private List<OpenStream<String>> opened() {
-        return taken(OpenStream.class);
+        return drainEffects(OpenStream.class);
     }
 
     private List<Failed<String>> failed() {
-        return taken(Failed.class);
+        return drainEffects(Failed.class);
     }
 
-    private List<TakeIdentity<String>> identities() {
-        return taken(TakeIdentity.class);
+    private List<InitProducerId<String>> identities() {
+        return drainEffects(InitProducerId.class);
     }
 
     private List<FindLeaders<String>> lookups() {
-        return taken(FindLeaders.class);
+        return drainEffects(FindLeaders.class);
     }
 
     private List<Delivered<String>> delivered() {
-        return taken(Delivered.class);
+        return drainEffects(Delivered.class);
     }
 
-    private List<ProducerEffect.Suspect<String>> suspects() {
-        return taken(ProducerEffect.Suspect.class);
+    private List<ProducerEffect.ProbeNode<String>> probes() {
+        return drainEffects(ProducerEffect.ProbeNode.class);
     }
 
-    private List<ProducerEffect.EndStream<String>> ended() {
-        return taken(ProducerEffect.EndStream.class);
+    private List<ProducerEffect.CloseStream<String>> ended() {
+        return drainEffects(ProducerEffect.CloseStream.class);
     }
 
     /// The effects of a kind since they were last asked for.
     @SuppressWarnings("unchecked")
-    private <E extends ProducerEffect<?>> List<E> taken(Class<?> kind) {
+    private <E extends ProducerEffect<?>> List<E> drainEffects(Class<?> kind) {
         var found = (List<E>) effects.stream().filter(kind::isInstance).toList();
         effects.removeIf(kind::isInstance);
         return found;
@@ -518,9 +522,9 @@ class ProducerCoreTest {
                 .toList();
     }
 
-    private static ProduceOutcome accepted(long baseOffset) {
-        return new ProduceOutcome.Accepted(
-                new Acknowledgement(baseOffset, 0, 3, List.of(1), List.of(1), -1));
+    private static ProduceAttemptResult accepted(long baseOffset) {
+        return new ProduceAttemptResult.Accepted(
+                new ProduceAck(baseOffset, 0, 3, List.of(1), List.of(1), -1));
     }
 
     private ProducerBatch<String> batch(int records) {
@@ -530,7 +534,7 @@ class ProducerCoreTest {
                                 Compression.NONE, 4_096, 0, 5 * SECOND_NS));
         for (int i = 0; i < records; i++) {
             while (!accumulator.tryAppend(1, null, new byte[10], List.of(), "")) {
-                accumulator.offerMemory(new byte[4_096], 100, nowNs, 0);
+                accumulator.offerBuffer(new byte[4_096], 100, nowNs, 0);
             }
         }
         return accumulator.poll(nowNs, true);

@@ -15,11 +15,11 @@ import java.nio.file.Path;
 public record BootId(String value) {
 
     private static final Path FILE = Path.of("/proc/sys/kernel/random/boot_id");
-    private static final int CHARS_MAX = 128;
+    private static final int MAX_CHARS = 128;
 
     /// Refuses an empty or oversized value.
     public BootId {
-        if (value.isBlank() || value.length() > CHARS_MAX) {
+        if (value.isBlank() || value.length() > MAX_CHARS) {
             throw new IllegalArgumentException("boot id of " + value.length() + " characters");
         }
     }

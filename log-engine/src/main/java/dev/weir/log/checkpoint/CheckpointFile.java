@@ -11,7 +11,8 @@ import java.util.Optional;
 /// A small file that is only ever replaced as a whole: after a crash it holds the old content or
 /// the new one, never a mixture.
 ///
-/// Written as a [Frame] into `<name>.tmp`, flushed, renamed over the file, directory synced.
+/// Written as a [ChecksummedFrame] into `<name>.tmp`, flushed, renamed over the file, directory
+/// synced.
 ///
 /// **Threading:** writes of one file are serialised by the caller.
 public final class CheckpointFile {
@@ -20,7 +21,7 @@ public final class CheckpointFile {
     /// crash is rubbish and is overwritten by the next write.
     public static final String TMP_SUFFIX = ".tmp";
 
-    private static final int FILE_BYTES_MAX = Frame.PAYLOAD_BYTES_MAX + 64;
+    private static final int MAX_FILE_BYTES = ChecksummedFrame.MAX_PAYLOAD_BYTES + 64;
 
     private final Disk disk;
     private final Path directory;
@@ -41,21 +42,21 @@ public final class CheckpointFile {
     }
 
     /// What a read found.
-    public sealed interface Content {
+    public sealed interface ReadOutcome {
 
         /// The file is whole.
         ///
         /// @param version of the payload's layout
         /// @param payload position 0
-        record Present(int version, ByteBuffer payload) implements Content {}
+        record Present(int version, ByteBuffer payload) implements ReadOutcome {}
 
         /// There is no such file.
-        record Missing() implements Content {}
+        record Missing() implements ReadOutcome {}
 
         /// The file is not what was written.
         ///
         /// @param reason for the log and the operator
-        record Corrupt(String reason) implements Content {}
+        record Corrupt(String reason) implements ReadOutcome {}
     }
 
     /// The file's name.
@@ -65,34 +66,38 @@ public final class CheckpointFile {
 
     /// Replaces the content. Durable on return. When it throws, old or new content is there.
     public void write(byte[] payload) {
-        replace(disk, directory, name, Frame.encode(kind, version, payload));
+        replace(disk, directory, name, ChecksummedFrame.encode(kind, version, payload));
     }
 
     /// Replaces the content. Durable once the directory is synced. When it throws, old or new
     /// content is there.
     public void writeUnsynced(byte[] payload) {
-        rename(disk, directory, name, Frame.encode(kind, version, payload), true);
+        writeAndRename(
+                disk, directory, name, ChecksummedFrame.encode(kind, version, payload), true);
     }
 
     /// Writes the first content. After a crash the file may also be damaged: only for what can be
     /// found out in another way.
     public void writeUnflushed(byte[] payload) {
-        rename(disk, directory, name, Frame.encode(kind, version, payload), false);
+        writeAndRename(
+                disk, directory, name, ChecksummedFrame.encode(kind, version, payload), false);
     }
 
     /// Reads the content. A file that a newer program wrote counts as corrupt, and says so.
-    public Content read() {
-        var bytes = readBytes(disk, path(), FILE_BYTES_MAX);
+    public ReadOutcome read() {
+        var bytes = readBytes(disk, path(), MAX_FILE_BYTES);
         if (bytes.isEmpty()) {
-            return new Content.Missing();
+            return new ReadOutcome.Missing();
         }
-        return switch (Frame.decode(kind, version, bytes.get())) {
-            case Frame.Decoded.Valid(var found, var payload) -> new Content.Present(found, payload);
-            case Frame.Decoded.Corrupt(var reason) -> new Content.Corrupt(reason);
-            case Frame.Decoded.TooNew(var found) ->
-                    new Content.Corrupt(
+        return switch (ChecksummedFrame.decode(kind, version, bytes.get())) {
+            case ChecksummedFrame.DecodeResult.Valid(var foundVersion, var payload) ->
+                    new ReadOutcome.Present(foundVersion, payload);
+            case ChecksummedFrame.DecodeResult.Corrupt(var reason) ->
+                    new ReadOutcome.Corrupt(reason);
+            case ChecksummedFrame.DecodeResult.UnsupportedVersion(var foundVersion) ->
+                    new ReadOutcome.Corrupt(
                             "written by a newer version: layout "
-                                    + found
+                                    + foundVersion
                                     + ", this program reads up to "
                                     + version);
         };
@@ -108,19 +113,19 @@ public final class CheckpointFile {
 
     /// Replaces a file by these bytes, framed already. Durable on return.
     public static void replace(Disk disk, Path directory, String name, byte[] bytes) {
-        rename(disk, directory, name, bytes, true);
+        writeAndRename(disk, directory, name, bytes, true);
         disk.syncDirectory(directory);
     }
 
-    private static void rename(
-            Disk disk, Path directory, String name, byte[] bytes, boolean flushed) {
+    private static void writeAndRename(
+            Disk disk, Path directory, String name, byte[] bytes, boolean flush) {
         var tmp = directory.resolve(name + TMP_SUFFIX);
         if (disk.exists(tmp)) {
             disk.delete(tmp);
         }
         try (var out = disk.create(tmp)) {
             out.write(0, ByteBuffer.wrap(bytes));
-            if (flushed) {
+            if (flush) {
                 out.flush();
             }
         }
@@ -130,12 +135,12 @@ public final class CheckpointFile {
     /// Reads a whole small file.
     ///
     /// @return empty if there is none; of a file that is too large, one byte more than is allowed
-    public static Optional<byte[]> readBytes(Disk disk, Path file, int bytesMax) {
+    public static Optional<byte[]> readBytes(Disk disk, Path file, int maxBytes) {
         if (!disk.exists(file)) {
             return Optional.empty();
         }
         try (var in = disk.open(file)) {
-            var bytes = new byte[(int) Math.min(in.sizeBytes(), bytesMax + 1L)];
+            var bytes = new byte[(int) Math.min(in.sizeBytes(), maxBytes + 1L)];
             var count = in.read(0, ByteBuffer.wrap(bytes));
             if (count != bytes.length) {
                 throw new LogException.CorruptLogException(

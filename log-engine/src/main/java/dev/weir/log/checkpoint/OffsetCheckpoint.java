@@ -15,8 +15,8 @@ import java.util.UUID;
 
 /// One offset for each partition of a log directory, in one file.
 ///
-/// Payload of the [Frame], big-endian: number of partitions (int32); then of each, in order, topic
-/// id (128 bit), partition (int32), offset (int64).
+/// Payload of the [ChecksummedFrame], big-endian: number of partitions (int32); then of each, in
+/// order, topic id (128 bit), partition (int32), offset (int64).
 ///
 /// **Threading:** writes are serialised by the caller.
 public final class OffsetCheckpoint {
@@ -37,12 +37,12 @@ public final class OffsetCheckpoint {
     }
 
     /// What a read found.
-    public sealed interface Offsets {
+    public sealed interface ReadOutcome {
 
         /// The file is whole.
         ///
         /// @param byPartition unmodifiable
-        record Present(SortedMap<TopicIdPartition, Long> byPartition) implements Offsets {
+        record Present(SortedMap<TopicIdPartition, Long> byPartition) implements ReadOutcome {
 
             /// Takes a copy.
             public Present {
@@ -51,16 +51,16 @@ public final class OffsetCheckpoint {
         }
 
         /// There is no such file.
-        record Missing() implements Offsets {}
+        record Missing() implements ReadOutcome {}
 
         /// The file is not what was written.
         ///
         /// @param reason for the log and the operator
-        record Corrupt(String reason) implements Offsets {}
+        record Corrupt(String reason) implements ReadOutcome {}
 
         /// The offsets that may be relied on: none, unless the file is whole. Both kinds of offset
         /// are lower bounds, so a missing one costs work at a start, never a record.
-        default SortedMap<TopicIdPartition, Long> orNone() {
+        default SortedMap<TopicIdPartition, Long> orEmpty() {
             return switch (this) {
                 case Present(var byPartition) -> byPartition;
                 case Missing _, Corrupt _ -> Collections.emptySortedMap();
@@ -98,31 +98,31 @@ public final class OffsetCheckpoint {
     }
 
     /// Reads the offsets.
-    public Offsets read() {
+    public ReadOutcome read() {
         return switch (file.read()) {
-            case CheckpointFile.Content.Missing _ -> new Offsets.Missing();
-            case CheckpointFile.Content.Corrupt(var reason) -> new Offsets.Corrupt(reason);
-            case CheckpointFile.Content.Present(_, var payload) -> decode(payload);
+            case CheckpointFile.ReadOutcome.Missing _ -> new ReadOutcome.Missing();
+            case CheckpointFile.ReadOutcome.Corrupt(var reason) -> new ReadOutcome.Corrupt(reason);
+            case CheckpointFile.ReadOutcome.Present(_, var payload) -> decode(payload);
         };
     }
 
-    private static Offsets decode(ByteBuffer payload) {
+    private static ReadOutcome decode(ByteBuffer payload) {
         try {
             var byPartition = new TreeMap<TopicIdPartition, Long>();
-            for (var left = payload.getInt(); left > 0; left--) {
+            for (var remaining = payload.getInt(); remaining > 0; remaining--) {
                 var topicId = new UUID(payload.getLong(), payload.getLong());
                 var id = TopicIdPartition.validated(topicId, payload.getInt());
                 var offset = payload.getLong();
                 if (offset < 0) {
-                    return new Offsets.Corrupt(id + " has offset " + offset);
+                    return new ReadOutcome.Corrupt(id + " has offset " + offset);
                 }
                 byPartition.put(id, offset);
             }
             return payload.hasRemaining()
-                    ? new Offsets.Corrupt(payload.remaining() + " bytes too many")
-                    : new Offsets.Present(byPartition);
+                    ? new ReadOutcome.Corrupt(payload.remaining() + " bytes too many")
+                    : new ReadOutcome.Present(byPartition);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return new Offsets.Corrupt("entries: " + e);
+            return new ReadOutcome.Corrupt("entries: " + e);
         }
     }
 }

@@ -27,8 +27,8 @@ import java.util.UUID;
 /// meanwhile. But the controller may register a process that dies before it hears so. Therefore a
 /// process writes its incarnation down before it registers.
 ///
-/// Payload of the [Frame] of kind `RUNM`, big-endian: incarnation (128 bit), directory id (128
-/// bit), clean (int8, 0 or 1), length of the boot id (int16), boot id (UTF-8), number of
+/// Payload of the [ChecksummedFrame] of kind `RUNM`, big-endian: incarnation (128 bit), directory
+/// id (128 bit), clean (int8, 0 or 1), length of the boot id (int16), boot id (UTF-8), number of
 /// incarnations that started since (int16, -1: not known; earlier versions of Weir end before it),
 /// each (128 bit).
 ///
@@ -43,13 +43,13 @@ public final class RunningMarker {
 
     /// Starts in a row without a confirmed registration that are written down; after more of them
     /// the directory cannot tell who registered.
-    private static final int STARTED_MAX = 200;
+    private static final int MAX_STARTED = 200;
 
     /// Of a directory that no confirmed incarnation has used.
-    private static final UUID NOBODY = new UUID(0, 0);
+    private static final UUID NO_INCARNATION = new UUID(0, 0);
 
     /// A boot that is none: what was not flushed may be gone.
-    private static final BootId NO_BOOT = new BootId("unknown");
+    private static final BootId UNKNOWN_BOOT = new BootId("unknown");
 
     private final CheckpointFile file;
     private final UUID directoryId;
@@ -69,22 +69,22 @@ public final class RunningMarker {
     /// @param directoryId of the directory
     /// @param bootId of the system then
     /// @param clean whether everything was flushed when it stopped
-    /// @param started incarnations that started since, and may have registered; empty if that is
-    ///   not known
+    /// @param startedIncarnations incarnations that started since, and may have registered; empty
+    ///   if that is not known
     public record Marker(
             UUID incarnation,
             UUID directoryId,
             BootId bootId,
             boolean clean,
-            Optional<List<UUID>> started) {
+            Optional<List<UUID>> startedIncarnations) {
 
-        boolean isOfNobody() {
-            return incarnation.equals(NOBODY) && clean;
+        boolean hasNeverRun() {
+            return incarnation.equals(NO_INCARNATION) && clean;
         }
     }
 
     /// How the last run on this directory ended.
-    public enum PreviousStop {
+    public enum PreviousShutdown {
         /// No incarnation was ever confirmed on it.
         NEVER_RAN,
         /// Everything was flushed.
@@ -97,53 +97,53 @@ public final class RunningMarker {
     }
 
     /// How the last confirmed run ended. The answer stays the same until [#markRunning].
-    public PreviousStop previousStop() {
+    public PreviousShutdown previousShutdown() {
         return switch (file.read()) {
-            case CheckpointFile.Content.Missing _ -> PreviousStop.NEVER_RAN;
-            case CheckpointFile.Content.Corrupt _ -> PreviousStop.MACHINE_CRASH;
-            case CheckpointFile.Content.Present(_, var payload) ->
-                    decode(payload).map(this::judge).orElse(PreviousStop.MACHINE_CRASH);
+            case CheckpointFile.ReadOutcome.Missing _ -> PreviousShutdown.NEVER_RAN;
+            case CheckpointFile.ReadOutcome.Corrupt _ -> PreviousShutdown.MACHINE_CRASH;
+            case CheckpointFile.ReadOutcome.Present(_, var payload) ->
+                    decode(payload).map(this::classify).orElse(PreviousShutdown.MACHINE_CRASH);
         };
     }
 
-    private PreviousStop judge(Marker marker) {
+    private PreviousShutdown classify(Marker marker) {
         if (!marker.directoryId().equals(directoryId)) {
-            return PreviousStop.MACHINE_CRASH;
+            return PreviousShutdown.MACHINE_CRASH;
         }
-        if (marker.isOfNobody()) {
-            return PreviousStop.NEVER_RAN;
+        if (marker.hasNeverRun()) {
+            return PreviousShutdown.NEVER_RAN;
         }
         if (marker.clean()) {
-            return PreviousStop.CLEAN;
+            return PreviousShutdown.CLEAN;
         }
         return marker.bootId().equals(bootId)
-                ? PreviousStop.PROCESS_CRASH
-                : PreviousStop.MACHINE_CRASH;
+                ? PreviousShutdown.PROCESS_CRASH
+                : PreviousShutdown.MACHINE_CRASH;
     }
 
     /// The marker as it stands; empty if there is none or it cannot be read.
     public Optional<Marker> read() {
         return switch (file.read()) {
-            case CheckpointFile.Content.Missing _, CheckpointFile.Content.Corrupt _ ->
+            case CheckpointFile.ReadOutcome.Missing _, CheckpointFile.ReadOutcome.Corrupt _ ->
                     Optional.empty();
-            case CheckpointFile.Content.Present(_, var payload) -> decode(payload);
+            case CheckpointFile.ReadOutcome.Present(_, var payload) -> decode(payload);
         };
     }
 
     /// Says that this incarnation is about to register. To be called before it does. Durable on
-    /// return; [#previousStop] stays what it is.
+    /// return; [#previousShutdown] stays what it is.
     ///
     /// @return incarnations of which one registered last with this directory, this one included;
     ///   empty if that is not known
     public List<UUID> markStarted(UUID incarnation) {
         var last = lastRun();
-        var users = new ArrayList<UUID>();
-        last.started()
-                .filter(started -> started.size() < STARTED_MAX)
+        var incarnations = new ArrayList<UUID>();
+        last.startedIncarnations()
+                .filter(started -> started.size() < MAX_STARTED)
                 .ifPresent(
                         started -> {
-                            users.addAll(started);
-                            users.add(incarnation);
+                            incarnations.addAll(started);
+                            incarnations.add(incarnation);
                         });
         write(
                 new Marker(
@@ -151,19 +151,21 @@ public final class RunningMarker {
                         last.directoryId(),
                         last.bootId(),
                         last.clean(),
-                        users.isEmpty() ? Optional.empty() : Optional.of(List.copyOf(users))));
-        if (!users.isEmpty() && !last.incarnation().equals(NOBODY)) {
-            users.add(last.incarnation());
+                        incarnations.isEmpty()
+                                ? Optional.empty()
+                                : Optional.of(List.copyOf(incarnations))));
+        if (!incarnations.isEmpty() && !last.incarnation().equals(NO_INCARNATION)) {
+            incarnations.add(last.incarnation());
         }
-        return users;
+        return incarnations;
     }
 
     private Marker lastRun() {
         return switch (file.read()) {
-            case CheckpointFile.Content.Missing _ ->
-                    new Marker(NOBODY, directoryId, bootId, true, Optional.of(List.of()));
-            case CheckpointFile.Content.Corrupt _ -> unknownRun();
-            case CheckpointFile.Content.Present(_, var payload) ->
+            case CheckpointFile.ReadOutcome.Missing _ ->
+                    new Marker(NO_INCARNATION, directoryId, bootId, true, Optional.of(List.of()));
+            case CheckpointFile.ReadOutcome.Corrupt _ -> unknownRun();
+            case CheckpointFile.ReadOutcome.Present(_, var payload) ->
                     decode(payload)
                             .filter(marker -> marker.directoryId().equals(directoryId))
                             .orElseGet(this::unknownRun);
@@ -171,11 +173,11 @@ public final class RunningMarker {
     }
 
     private Marker unknownRun() {
-        return new Marker(NOBODY, directoryId, NO_BOOT, false, Optional.empty());
+        return new Marker(NO_INCARNATION, directoryId, UNKNOWN_BOOT, false, Optional.empty());
     }
 
     /// Says that this incarnation runs. To be called when its registration, which reported
-    /// [#previousStop], is confirmed, and before anything is appended. Durable on return.
+    /// [#previousShutdown], is confirmed, and before anything is appended. Durable on return.
     public void markRunning(UUID incarnation) {
         write(new Marker(incarnation, directoryId, bootId, false, Optional.of(List.of())));
     }
@@ -188,13 +190,13 @@ public final class RunningMarker {
 
     private void write(Marker marker) {
         var boot = marker.bootId().value().getBytes(StandardCharsets.UTF_8);
-        var started = marker.started().orElse(List.of());
+        var started = marker.startedIncarnations().orElse(List.of());
         var payload =
                 ByteBuffer.allocate(FIXED_BYTES + boot.length + started.size() * 2 * Long.BYTES);
         putId(payload, marker.incarnation());
         putId(payload, marker.directoryId());
         payload.put((byte) (marker.clean() ? 1 : 0)).putShort((short) boot.length).put(boot);
-        payload.putShort((short) (marker.started().isEmpty() ? -1 : started.size()));
+        payload.putShort((short) (marker.startedIncarnations().isEmpty() ? -1 : started.size()));
         started.forEach(incarnation -> putId(payload, incarnation));
         file.write(payload.array());
     }
@@ -207,13 +209,14 @@ public final class RunningMarker {
             var boot = new byte[Math.clamp(payload.getShort(), 0, payload.remaining())];
             payload.get(boot);
             var bootId = new BootId(new String(boot, StandardCharsets.UTF_8));
-            return Optional.of(new Marker(incarnation, directory, bootId, clean, started(payload)));
+            return Optional.of(
+                    new Marker(incarnation, directory, bootId, clean, decodeStarted(payload)));
         } catch (BufferUnderflowException | IllegalArgumentException _) {
             return Optional.empty();
         }
     }
 
-    private static Optional<List<UUID>> started(ByteBuffer payload) {
+    private static Optional<List<UUID>> decodeStarted(ByteBuffer payload) {
         var count = payload.hasRemaining() ? payload.getShort() : 0;
         if (count < 0) {
             return Optional.empty();

@@ -21,7 +21,7 @@ import java.util.Optional;
 public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
 
     /// More are thinned out: a tombstone then stays longer than it has to.
-    private static final int PASSES_MAX = 64;
+    private static final int MAX_PASSES = 64;
 
     static final CompactionState NONE = new CompactionState(List.of(), Optional.empty());
 
@@ -42,14 +42,14 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
     }
 
     /// Exclusive end of what was compacted.
-    public long cleanedTo() {
+    public long cleanedEndOffset() {
         return passes.isEmpty() ? 0 : passes.getLast().endOffset();
     }
 
     /// Tombstones below it have been seen by everybody who is to see them.
-    public long tombstonesEnd(long nowMs, long tombstoneMs) {
+    public long tombstoneHorizon(long nowMs, long deleteRetentionMs) {
         return passes.stream()
-                .filter(pass -> nowMs - pass.timeMs() >= tombstoneMs)
+                .filter(pass -> nowMs - pass.timeMs() >= deleteRetentionMs)
                 .mapToLong(Pass::endOffset)
                 .max()
                 .orElse(0);
@@ -63,14 +63,14 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
         var next = new ArrayList<>(passes);
         next.removeIf(earlier -> earlier.endOffset() >= pass.endOffset());
         next.add(pass);
-        if (next.size() > PASSES_MAX) {
-            next.remove(mostCrowded(next));
+        if (next.size() > MAX_PASSES) {
+            next.remove(mostRedundantPass(next));
         }
         return new CompactionState(next, swap);
     }
 
     /// The inner pass that is missed least: its neighbours are closest in time.
-    private static int mostCrowded(List<Pass> passes) {
+    private static int mostRedundantPass(List<Pass> passes) {
         var found = 1;
         var shortestMs = Long.MAX_VALUE;
         for (var i = 1; i + 1 < passes.size(); i++) {
@@ -84,7 +84,7 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
     }
 
     /// What still holds once a log was cut.
-    CompactionState upTo(long endOffset) {
+    CompactionState truncatedTo(long endOffset) {
         return new CompactionState(
                 passes.stream().filter(pass -> pass.endOffset() <= endOffset).toList(), swap);
     }
@@ -106,7 +106,7 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
 
     static CompactionState decode(ByteBuffer bytes) {
         var passes = new ArrayList<Pass>();
-        for (var left = bytes.getInt(); left > 0; left--) {
+        for (var remaining = bytes.getInt(); remaining > 0; remaining--) {
             passes.add(new Pass(bytes.getLong(), bytes.getLong()));
         }
         var count = bytes.getInt();
@@ -115,7 +115,7 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
         }
         var nonce = bytes.getLong();
         var bases = new ArrayList<Long>();
-        for (var left = count; left > 0; left--) {
+        for (var remaining = count; remaining > 0; remaining--) {
             bases.add(bytes.getLong());
         }
         return new CompactionState(passes, Optional.of(new Swap(nonce, List.copyOf(bases))));

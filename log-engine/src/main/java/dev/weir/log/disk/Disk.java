@@ -50,12 +50,12 @@ public interface Disk {
     /// Returns the status of a file, or empty if there is no such file.
     Optional<FileStatus> status(Path file);
 
-    /// The entries of a directory as full paths, sorted by name. At most [#LIST_ENTRIES_MAX]
+    /// The entries of a directory as full paths, sorted by name. At most [#MAX_LIST_ENTRIES]
     /// entries: more is refused as a failed disk.
     List<Path> list(Path directory);
 
     /// Most entries one directory may have.
-    int LIST_ENTRIES_MAX = 1_000_000;
+    int MAX_LIST_ENTRIES = 1_000_000;
 
     /// Makes a directory and the parents that are missing. Durable, each of them, after
     /// [#syncDirectory] of its own parent. Does nothing where it exists.

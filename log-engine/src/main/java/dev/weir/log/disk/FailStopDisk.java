@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 /// memory stops nothing.
 ///
 /// A failed read of file contents loses nothing that was written, so it does not stop the disk. The
-/// caller gets filler bytes that fail its checksums, until the limits of [UnreadablePages] are
-/// reached.
+/// caller gets filler bytes that fail its checksums, until the limits of [UnreadablePageTracker]
+/// are reached.
 ///
 /// Flushes of one file take turns, so that an error that the system reports once cannot reach one
 /// of two callers while the other hears success.
@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 public final class FailStopDisk implements Disk {
 
     private final Disk disk;
-    private final UnreadablePages unreadable;
+    private final UnreadablePageTracker unreadable;
     private final Consumer<LogException.DiskFailedException> onFailure;
     private final AtomicReference<LogException.@Nullable DiskFailedException> failure =
             new AtomicReference<>();
@@ -50,7 +50,7 @@ public final class FailStopDisk implements Disk {
             Disk disk,
             Consumer<LogException.DiskFailedException> onFailure,
             Consumer<LogException> onUnreadable) {
-        this.unreadable = new UnreadablePages(onUnreadable);
+        this.unreadable = new UnreadablePageTracker(onUnreadable);
         this.disk = disk;
         this.onFailure = onFailure;
     }
@@ -62,12 +62,12 @@ public final class FailStopDisk implements Disk {
 
     @Override
     public DiskFile create(Path file) {
-        return new FailStopFile(changing(file, "create", () -> disk.create(file)));
+        return new FailStopFile(mutate(file, "create", () -> disk.create(file)));
     }
 
     @Override
     public DiskFile open(Path file) {
-        return new FailStopFile(reading(() -> disk.open(file)));
+        return new FailStopFile(recordFailure(() -> disk.open(file)));
     }
 
     @Override
@@ -82,54 +82,54 @@ public final class FailStopDisk implements Disk {
 
     @Override
     public Optional<FileStatus> status(Path file) {
-        return reading(() -> disk.status(file));
+        return recordFailure(() -> disk.status(file));
     }
 
     @Override
     public List<Path> list(Path directory) {
-        return reading(() -> disk.list(directory));
+        return recordFailure(() -> disk.list(directory));
     }
 
     @Override
     public void createDirectories(Path directory) {
-        changing(directory, "createDirectories", () -> disk.createDirectories(directory));
+        mutate(directory, "createDirectories", () -> disk.createDirectories(directory));
     }
 
     @Override
     public void rename(Path from, Path to) {
-        changing(from, "rename", () -> disk.rename(from, to));
+        mutate(from, "rename", () -> disk.rename(from, to));
         unreadable.removeAll(from);
         unreadable.removeAll(to);
     }
 
     @Override
     public void delete(Path path) {
-        changing(path, "delete", () -> disk.delete(path));
+        mutate(path, "delete", () -> disk.delete(path));
         unreadable.removeAll(path);
     }
 
     @Override
     public void syncDirectory(Path directory) {
-        changing(directory, "syncDirectory", () -> disk.syncDirectory(directory));
+        mutate(directory, "syncDirectory", () -> disk.syncDirectory(directory));
     }
 
     @Override
     public long usableBytes(Path directory) {
-        return reading(() -> disk.usableBytes(directory));
+        return recordFailure(() -> disk.usableBytes(directory));
     }
 
     @Override
     public Optional<Volume> volume(Path directory) {
-        return reading(() -> disk.volume(directory))
+        return recordFailure(() -> disk.volume(directory))
                 .map(volume -> new FailStopVolume(directory, volume));
     }
 
     @Override
     public Lock lock(Path directory) {
-        return changing(directory, "lock", () -> disk.lock(directory));
+        return mutate(directory, "lock", () -> disk.lock(directory));
     }
 
-    private <T> T reading(Supplier<T> call) {
+    private <T> T recordFailure(Supplier<T> call) {
         try {
             return call.get();
         } catch (LogException.DiskFailedException e) {
@@ -140,17 +140,17 @@ public final class FailStopDisk implements Disk {
         }
     }
 
-    private <T> T changing(Path path, String operation, Supplier<T> call) {
-        refuseAfterFailure(path, operation);
-        var result = reading(call);
+    private <T> T mutate(Path path, String operation, Supplier<T> call) {
+        checkNotFailed(path, operation);
+        var result = recordFailure(call);
         // A success that came back after somebody else's failure is not to be believed either.
-        refuseAfterFailure(path, operation);
+        checkNotFailed(path, operation);
         return result;
     }
 
-    private void changing(Path path, String operation, Runnable call) {
+    private void mutate(Path path, String operation, Runnable call) {
         var _ =
-                changing(
+                mutate(
                         path,
                         operation,
                         () -> {
@@ -159,7 +159,7 @@ public final class FailStopDisk implements Disk {
                         });
     }
 
-    private void refuseAfterFailure(Path path, String operation) {
+    private void checkNotFailed(Path path, String operation) {
         var first = failure.get();
         if (first != null) {
             throw new LogException.DiskFailedException(path, operation, first);
@@ -179,7 +179,7 @@ public final class FailStopDisk implements Disk {
         /// One at a time: the system tells an error to one of two callers only.
         @Override
         public synchronized void flush() {
-            changing(directory, "flush", volume::flush);
+            mutate(directory, "flush", volume::flush);
         }
 
         @Override
@@ -191,7 +191,7 @@ public final class FailStopDisk implements Disk {
     private final class FailStopFile implements DiskFile {
 
         private final DiskFile file;
-        private final ReentrantLock flushing = new ReentrantLock();
+        private final ReentrantLock flushLock = new ReentrantLock();
 
         FailStopFile(DiskFile file) {
             this.file = file;
@@ -204,17 +204,17 @@ public final class FailStopDisk implements Disk {
 
         @Override
         public long sizeBytes() {
-            return reading(file::sizeBytes);
+            return recordFailure(file::sizeBytes);
         }
 
         @Override
         public void allocate(long fromBytes, long toBytes) {
-            changing(path(), "allocate", () -> file.allocate(fromBytes, toBytes));
+            mutate(path(), "allocate", () -> file.allocate(fromBytes, toBytes));
         }
 
         @Override
         public void write(long position, ByteBuffer... sources) {
-            changing(path(), "write", () -> file.write(position, sources));
+            mutate(path(), "write", () -> file.write(position, sources));
         }
 
         @Override
@@ -224,32 +224,32 @@ public final class FailStopDisk implements Disk {
 
         @Override
         public int read(long position, ByteBuffer destination, LongConsumer onUnreadable) {
-            return reading(() -> unreadable.read(file, position, destination, onUnreadable));
+            return recordFailure(() -> unreadable.read(file, position, destination, onUnreadable));
         }
 
         @Override
         public void flush() {
-            flushing.lock();
+            flushLock.lock();
             try {
-                changing(path(), "flush", file::flush);
+                mutate(path(), "flush", file::flush);
             } finally {
-                flushing.unlock();
+                flushLock.unlock();
             }
         }
 
         @Override
         public void trimTo(long sizeBytes) {
-            changing(path(), "trimTo", () -> file.trimTo(sizeBytes));
+            mutate(path(), "trimTo", () -> file.trimTo(sizeBytes));
         }
 
         @Override
         public MappedBytes map(long bytes) {
-            return reading(() -> file.map(bytes));
+            return recordFailure(() -> file.map(bytes));
         }
 
         @Override
         public void close() {
-            reading(
+            recordFailure(
                     () -> {
                         file.close();
                         return true;

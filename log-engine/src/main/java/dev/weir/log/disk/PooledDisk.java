@@ -23,16 +23,16 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 public final class PooledDisk implements Disk {
 
     private final Disk disk;
-    private final FilePool pool;
+    private final FileDescriptorPool pool;
 
     /// Opening a file by its name and changing that name exclude each other.
-    private final ReentrantReadWriteLock names = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock nameLock = new ReentrantReadWriteLock();
 
     /// @param disk what does the work
-    /// @param filesMax most files that are open at a time, at least 1
-    public PooledDisk(Disk disk, int filesMax) {
+    /// @param maxOpenFiles most files that are open at a time, at least 1
+    public PooledDisk(Disk disk, int maxOpenFiles) {
         this.disk = disk;
-        this.pool = new FilePool(filesMax);
+        this.pool = new FileDescriptorPool(maxOpenFiles);
     }
 
     /// Files that are open to the system now.
@@ -40,30 +40,30 @@ public final class PooledDisk implements Disk {
         return pool.openFiles();
     }
 
-    /// Closes what was not used during the last [FilePool#UNUSED_ROUNDS] calls. To be called about
-    /// once a second; may wait for the disk.
+    /// Closes what was not used during the last [FileDescriptorPool#UNUSED_ROUNDS] calls. To be
+    /// called about once a second; may wait for the disk.
     public void closeUnused() {
         pool.closeUnused();
     }
 
     @Override
     public DiskFile create(Path file) {
-        return new PooledFile(pool, file, pool.opened(() -> disk.create(file)), this::reopen);
+        return new PooledFile(pool, file, pool.openCounted(() -> disk.create(file)), this::reopen);
     }
 
     @Override
     public DiskFile open(Path file) {
-        return new PooledFile(pool, file, pool.opened(() -> disk.open(file)), this::reopen);
+        return new PooledFile(pool, file, pool.openCounted(() -> disk.open(file)), this::reopen);
     }
 
     private DiskFile reopen(PooledFile file) {
-        return pool.opened(
+        return pool.openCounted(
                 () -> {
-                    names.readLock().lock();
+                    nameLock.readLock().lock();
                     try {
                         return disk.open(pool.nameOf(file));
                     } finally {
-                        names.readLock().unlock();
+                        nameLock.readLock().unlock();
                     }
                 });
     }
@@ -96,7 +96,7 @@ public final class PooledDisk implements Disk {
     @Override
     public void rename(Path from, Path to) {
         if (pool.isKnown(from) || pool.isKnown(to)) {
-            change(to, () -> disk.rename(from, to), () -> pool.renamed(from, to));
+            changeName(to, () -> disk.rename(from, to), () -> pool.onRenamed(from, to));
         } else {
             disk.rename(from, to);
         }
@@ -105,24 +105,24 @@ public final class PooledDisk implements Disk {
     @Override
     public void delete(Path path) {
         if (pool.isKnown(path)) {
-            change(path, () -> disk.delete(path), () -> {});
+            changeName(path, () -> disk.delete(path), () -> {});
         } else {
             disk.delete(path);
         }
     }
 
-    /// @param lost name that the files which have it lose
-    private void change(Path lost, Runnable change, Runnable afterwards) {
+    /// @param replacedPath name that the files which have it lose
+    private void changeName(Path replacedPath, Runnable change, Runnable afterwards) {
         // Open from here on: nobody could open them again.
-        var losers = pool.hold(lost);
-        names.writeLock().lock();
+        var displaced = pool.acquireAll(replacedPath);
+        nameLock.writeLock().lock();
         try {
             change.run();
-            losers.forEach(pool::unname);
+            displaced.forEach(pool::clearName);
             afterwards.run();
         } finally {
-            names.writeLock().unlock();
-            losers.forEach(PooledFile::done);
+            nameLock.writeLock().unlock();
+            displaced.forEach(PooledFile::release);
         }
     }
 
@@ -156,9 +156,9 @@ public final class PooledDisk implements Disk {
 
         @Override
         public void flush() {
-            var covered = pool.endWrites();
+            var covered = pool.advanceWriteEpoch();
             volume.flush();
-            pool.flushed(covered);
+            pool.onFlushed(covered);
         }
 
         @Override

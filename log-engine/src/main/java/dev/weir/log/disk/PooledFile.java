@@ -18,19 +18,19 @@ import java.util.function.LongConsumer;
 final class PooledFile implements DiskFile {
 
     /// Closed by the pool, to be opened by the next use.
-    private static final int RESTING = -1;
+    private static final int EVICTED = -1;
 
     /// The pool is taking the handle away: a matter of a few instructions.
-    private static final int LEAVING = -2;
+    private static final int EVICTING = -2;
 
     /// Closed by its owner. Those who are still counted lower it no further than a few.
-    private static final int ENDED = Integer.MIN_VALUE / 2;
+    private static final int CLOSED = Integer.MIN_VALUE / 2;
 
     /// No write has this number, and each flush of everything covers it.
     private static final int CLEAN = -1;
 
-    private final FilePool pool;
-    private final Path openedAs;
+    private final FileDescriptorPool pool;
+    private final Path originalPath;
     private final Function<PooledFile, DiskFile> reopen;
 
     /// Those who use the handle now, or one of the states above.
@@ -40,70 +40,74 @@ final class PooledFile implements DiskFile {
     private @Nullable DiskFile handle;
 
     /// The pool's number of the last write since a flush of this file began, or [#CLEAN].
-    private volatile int dirtyWrite = CLEAN;
+    private volatile int dirtyEpoch = CLEAN;
 
-    private volatile long restingBytes;
+    private volatile long evictedSizeBytes;
 
     /// The pool's time of the last use. A race costs a place in a row.
     private int lastUse;
 
     /// The pool's, under its lock: `null` once the name is another file's or nobody's.
-    FilePool.@Nullable Name name;
+    FileDescriptorPool.@Nullable Name name;
 
     /// @param opened counted by the pool
     /// @param reopen opens it by its present name, counted by the pool
-    PooledFile(FilePool pool, Path path, DiskFile opened, Function<PooledFile, DiskFile> reopen) {
+    PooledFile(
+            FileDescriptorPool pool,
+            Path path,
+            DiskFile opened,
+            Function<PooledFile, DiskFile> reopen) {
         this.pool = pool;
-        this.openedAs = path;
+        this.originalPath = path;
         this.handle = opened;
         this.reopen = reopen;
-        this.lastUse = pool.now();
+        this.lastUse = pool.clock();
         pool.add(this, path);
     }
 
-    /// The handle, until [#done].
-    DiskFile use() {
+    /// The handle, until [#release].
+    DiskFile acquire() {
         for (var count = users.get(); ; count = users.get()) {
             if (count >= 0) {
                 if (users.compareAndSet(count, count + 1)) {
                     break;
                 }
-            } else if (count == RESTING) {
-                wake();
-            } else if (count == LEAVING) {
+            } else if (count == EVICTED) {
+                reopenIfEvicted();
+            } else if (count == EVICTING) {
                 Thread.onSpinWait();
             } else {
-                throw new LogException.LogClosedException(openedAs);
+                throw new LogException.LogClosedException(originalPath);
             }
         }
-        var now = pool.now();
+        var now = pool.clock();
         if (lastUse != now) {
             lastUse = now;
         }
-        return held();
+        return currentHandle();
     }
 
-    private DiskFile held() {
+    private DiskFile currentHandle() {
         var current = handle;
         if (current == null) {
-            throw new IllegalStateException("used while it rests: " + openedAs);
+            throw new IllegalStateException("used while it rests: " + originalPath);
         }
         return current;
     }
 
     /// Whether something was written that no flush covers.
     private boolean isDirty() {
-        return !pool.isFlushed(dirtyWrite);
+        return !pool.isFlushed(dirtyEpoch);
     }
 
-    void done() {
+    void release() {
         users.decrementAndGet();
     }
 
-    private synchronized void wake() {
-        if (users.get() == RESTING) {
+    private synchronized void reopenIfEvicted() {
+        if (users.get() == EVICTED) {
             handle = reopen.apply(this);
-            pool.isOpen(this);
+            pool.onReopened(this);
             users.set(0);
         }
     }
@@ -117,164 +121,164 @@ final class PooledFile implements DiskFile {
     }
 
     /// Closes it for now, if nobody uses it and nothing is to be flushed.
-    boolean tryRest() {
-        if (isDirty() || !users.compareAndSet(0, LEAVING)) {
+    boolean tryEvict() {
+        if (isDirty() || !users.compareAndSet(0, EVICTING)) {
             return false;
         }
-        var current = held();
+        var current = currentHandle();
         if (isDirty() || !pool.isNamed(this)) {
             users.set(0);
             return false;
         }
-        restingBytes = current.sizeBytes();
+        evictedSizeBytes = current.sizeBytes();
         handle = null;
-        users.set(RESTING);
+        users.set(EVICTED);
         pool.close(this, current);
         return true;
     }
 
     /// The same, after a flush.
-    boolean tryFlushAndRest() {
+    boolean tryFlushAndEvict() {
         if (!users.compareAndSet(0, 1)) {
             return false;
         }
         try {
-            flush(held());
+            flush(currentHandle());
         } catch (LogException.DiskFailedException _) {
             // The disk behind has stopped: nothing that was written here will be believed, and what
             // can be read does not depend on this handle.
-            dirtyWrite = CLEAN;
+            dirtyEpoch = CLEAN;
         } finally {
-            done();
+            release();
         }
-        return tryRest();
+        return tryEvict();
     }
 
     private void flush(DiskFile current) {
         // First: what is written from now on may not be covered.
-        dirtyWrite = CLEAN;
+        dirtyEpoch = CLEAN;
         var isFlushed = false;
         try {
             current.flush();
             isFlushed = true;
         } finally {
             if (!isFlushed) {
-                dirtyWrite = pool.writes();
+                dirtyEpoch = pool.writeEpoch();
             }
         }
     }
 
-    private void wrote() {
+    private void releaseAfterWrite() {
         // Asked for after the write returned: a flush of everything that began before covers it.
-        var write = pool.writes();
-        if (dirtyWrite != write) {
-            dirtyWrite = write;
+        var epoch = pool.writeEpoch();
+        if (dirtyEpoch != epoch) {
+            dirtyEpoch = epoch;
         }
-        done();
+        release();
     }
 
     @Override
     public Path path() {
-        return openedAs;
+        return originalPath;
     }
 
     @Override
     public long sizeBytes() {
-        if (users.get() == RESTING) {
-            return restingBytes;
+        if (users.get() == EVICTED) {
+            return evictedSizeBytes;
         }
-        var current = use();
+        var current = acquire();
         try {
             return current.sizeBytes();
         } finally {
-            done();
+            release();
         }
     }
 
     @Override
     public void allocate(long fromBytes, long toBytes) {
-        var current = use();
+        var current = acquire();
         try {
             current.allocate(fromBytes, toBytes);
         } finally {
-            wrote();
+            releaseAfterWrite();
         }
     }
 
     @Override
     public void write(long position, ByteBuffer... sources) {
-        var current = use();
+        var current = acquire();
         try {
             current.write(position, sources);
         } finally {
-            wrote();
+            releaseAfterWrite();
         }
     }
 
     @Override
     public int read(long position, ByteBuffer destination) {
-        var current = use();
+        var current = acquire();
         try {
             return current.read(position, destination);
         } finally {
-            done();
+            release();
         }
     }
 
     @Override
     public int read(long position, ByteBuffer destination, LongConsumer onUnreadable) {
-        var current = use();
+        var current = acquire();
         try {
             return current.read(position, destination, onUnreadable);
         } finally {
-            done();
+            release();
         }
     }
 
     @Override
     public void flush() {
-        var current = use();
+        var current = acquire();
         try {
             flush(current);
         } finally {
-            done();
+            release();
         }
     }
 
     @Override
     public void trimTo(long sizeBytes) {
-        var current = use();
+        var current = acquire();
         try {
             current.trimTo(sizeBytes);
         } finally {
-            wrote();
+            releaseAfterWrite();
         }
     }
 
     @Override
     public MappedBytes map(long bytes) {
-        var current = use();
+        var current = acquire();
         try {
             return current.map(bytes);
         } finally {
-            done();
+            release();
         }
     }
 
     @Override
     public synchronized void close() {
         var count = users.get();
-        while (count == LEAVING
-                || (count >= RESTING && !users.compareAndSet(count, ENDED + count))) {
+        while (count == EVICTING
+                || (count >= EVICTED && !users.compareAndSet(count, CLOSED + count))) {
             Thread.onSpinWait();
             count = users.get();
         }
-        if (count < RESTING) {
+        if (count < EVICTED) {
             return;
         }
         pool.remove(this);
         if (count >= 0) {
-            pool.close(this, held());
+            pool.close(this, currentHandle());
         }
     }
 }

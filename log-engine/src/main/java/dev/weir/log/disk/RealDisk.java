@@ -46,7 +46,7 @@ public final class RealDisk implements Disk {
                             StandardOpenOption.READ,
                             StandardOpenOption.WRITE));
         } catch (IOException e) {
-            throw IoErrors.of(file, "create", e);
+            throw IoExceptionMapper.of(file, "create", e);
         }
     }
 
@@ -57,7 +57,7 @@ public final class RealDisk implements Disk {
                     file,
                     FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
         } catch (IOException e) {
-            throw IoErrors.of(file, "open", e);
+            throw IoExceptionMapper.of(file, "open", e);
         }
     }
 
@@ -82,7 +82,7 @@ public final class RealDisk implements Disk {
         } catch (NoSuchFileException _) {
             return Optional.empty();
         } catch (IOException e) {
-            throw IoErrors.of(file, "status", e);
+            throw IoExceptionMapper.of(file, "status", e);
         }
     }
 
@@ -91,15 +91,15 @@ public final class RealDisk implements Disk {
         var entries = new ArrayList<Path>();
         try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
             for (var entry : stream) {
-                if (entries.size() == LIST_ENTRIES_MAX) {
-                    throw new IOException("more than " + LIST_ENTRIES_MAX + " entries");
+                if (entries.size() == MAX_LIST_ENTRIES) {
+                    throw new IOException("more than " + MAX_LIST_ENTRIES + " entries");
                 }
                 entries.add(entry);
             }
         } catch (DirectoryIteratorException e) {
-            throw IoErrors.of(directory, "list", new IOException(e));
+            throw IoExceptionMapper.of(directory, "list", new IOException(e));
         } catch (IOException e) {
-            throw IoErrors.of(directory, "list", e);
+            throw IoExceptionMapper.of(directory, "list", e);
         }
         entries.sort(Comparator.comparing(entry -> entry.getFileName().toString()));
         return List.copyOf(entries);
@@ -110,7 +110,7 @@ public final class RealDisk implements Disk {
         try {
             Files.createDirectories(directory, OWNER_ONLY);
         } catch (IOException e) {
-            throw IoErrors.of(directory, "createDirectories", e);
+            throw IoExceptionMapper.of(directory, "createDirectories", e);
         }
     }
 
@@ -119,7 +119,7 @@ public final class RealDisk implements Disk {
         try {
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw IoErrors.of(from, "rename", e);
+            throw IoExceptionMapper.of(from, "rename", e);
         }
     }
 
@@ -128,7 +128,7 @@ public final class RealDisk implements Disk {
         try {
             Files.delete(path);
         } catch (IOException e) {
-            throw IoErrors.of(path, "delete", e);
+            throw IoExceptionMapper.of(path, "delete", e);
         }
     }
 
@@ -137,7 +137,7 @@ public final class RealDisk implements Disk {
         try (var channel = openDirectory(directory)) {
             channel.force(true);
         } catch (IOException e) {
-            throw IoErrors.ofFlush(directory, "syncDirectory", e);
+            throw IoExceptionMapper.ofFlush(directory, "syncDirectory", e);
         }
     }
 
@@ -146,7 +146,7 @@ public final class RealDisk implements Disk {
             return FileChannel.open(directory, StandardOpenOption.READ);
         } catch (IOException e) {
             // Nothing was flushed yet, so nothing can have been lost.
-            throw IoErrors.of(directory, "syncDirectory", e);
+            throw IoExceptionMapper.of(directory, "syncDirectory", e);
         }
     }
 
@@ -161,13 +161,13 @@ public final class RealDisk implements Disk {
         try {
             return Files.getFileStore(directory).getUsableSpace();
         } catch (IOException e) {
-            throw IoErrors.of(directory, "usableBytes", e);
+            throw IoExceptionMapper.of(directory, "usableBytes", e);
         }
     }
 
     @Override
     public Optional<Volume> volume(Path directory) {
-        return RealVolume.open(directory);
+        return SyncfsVolume.open(directory);
     }
 
     @Override
@@ -176,7 +176,7 @@ public final class RealDisk implements Disk {
         try {
             return tryLock(directory, file);
         } catch (IOException e) {
-            throw IoErrors.of(file, "lock", e);
+            throw IoExceptionMapper.of(file, "lock", e);
         }
     }
 
@@ -200,7 +200,7 @@ public final class RealDisk implements Disk {
             try {
                 channel.close();
             } catch (IOException e) {
-                throw IoErrors.of(file, "unlock", e);
+                throw IoExceptionMapper.of(file, "unlock", e);
             }
         };
     }

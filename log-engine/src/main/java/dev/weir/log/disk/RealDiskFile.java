@@ -42,14 +42,14 @@ final class RealDiskFile implements DiskFile {
     @Override
     public long sizeBytes() {
         if (!channel.isOpen()) {
-            throw IoErrors.of(path, "size", new ClosedChannelException());
+            throw IoExceptionMapper.of(path, "size", new ClosedChannelException());
         }
         return sizeBytes;
     }
 
     @Override
     public void allocate(long fromBytes, long toBytes) {
-        FileBounds.checkAllocate(path, fromBytes, toBytes, sizeBytes());
+        FileBoundsChecks.checkAllocate(path, fromBytes, toBytes, sizeBytes());
         try {
             for (var at = fromBytes; at < toBytes; ) {
                 var zeros = ZEROS.duplicate();
@@ -58,8 +58,8 @@ final class RealDiskFile implements DiskFile {
             }
             sizeBytes = toBytes;
         } catch (IOException e) {
-            askSize();
-            var failure = IoErrors.of(path, "allocate", toBytes - fromBytes, e);
+            refreshSize();
+            var failure = IoExceptionMapper.of(path, "allocate", toBytes - fromBytes, e);
             if (failure instanceof LogException.DiskFullException
                     || failure instanceof LogException.ResourcesExhaustedException) {
                 trimTo(fromBytes);
@@ -70,8 +70,8 @@ final class RealDiskFile implements DiskFile {
 
     @Override
     public void write(long position, ByteBuffer... sources) {
-        FileBounds.checkWrite(path, position, sizeBytes());
-        var remaining = FileBounds.remaining(sources);
+        FileBoundsChecks.checkWrite(path, position, sizeBytes());
+        var remaining = FileBoundsChecks.remaining(sources);
         try {
             if (sources.length == 1) {
                 for (var at = position; sources[0].hasRemaining(); ) {
@@ -80,22 +80,22 @@ final class RealDiskFile implements DiskFile {
             } else {
                 // Java has no positional gathering write; one writer, so the position is its own.
                 channel.position(position);
-                for (var left = remaining; left > 0; ) {
-                    left -= channel.write(sources);
+                for (var unwritten = remaining; unwritten > 0; ) {
+                    unwritten -= channel.write(sources);
                 }
             }
             if (position + remaining > sizeBytes) {
                 sizeBytes = position + remaining;
             }
         } catch (IOException e) {
-            askSize();
-            throw IoErrors.of(path, "write", remaining, e);
+            refreshSize();
+            throw IoExceptionMapper.of(path, "write", remaining, e);
         }
     }
 
     @Override
     public int read(long position, ByteBuffer destination) {
-        FileBounds.checkRead(path, position);
+        FileBoundsChecks.checkRead(path, position);
         var total = 0;
         try {
             while (destination.hasRemaining()) {
@@ -107,7 +107,7 @@ final class RealDiskFile implements DiskFile {
             }
             return total;
         } catch (IOException e) {
-            throw IoErrors.of(path, "read", e);
+            throw IoExceptionMapper.of(path, "read", e);
         }
     }
 
@@ -116,31 +116,31 @@ final class RealDiskFile implements DiskFile {
         try {
             channel.force(false);
         } catch (IOException e) {
-            throw IoErrors.ofFlush(path, "flush", e);
+            throw IoExceptionMapper.ofFlush(path, "flush", e);
         }
     }
 
     @Override
     public void trimTo(long sizeBytes) {
-        FileBounds.checkTrim(path, sizeBytes, sizeBytes());
+        FileBoundsChecks.checkTrim(path, sizeBytes, sizeBytes());
         try {
             channel.truncate(sizeBytes);
             this.sizeBytes = sizeBytes;
         } catch (IOException e) {
-            throw IoErrors.of(path, "trimTo", e);
+            throw IoExceptionMapper.of(path, "trimTo", e);
         }
     }
 
     @Override
     public MappedBytes map(long bytes) {
-        FileBounds.checkMap(path, bytes, sizeBytes());
+        FileBoundsChecks.checkMap(path, bytes, sizeBytes());
         var arena = Arena.ofShared();
         try {
             return new Mapping(
                     path, arena, channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena));
         } catch (IOException e) {
             arena.close();
-            throw IoErrors.of(path, "map", e);
+            throw IoExceptionMapper.of(path, "map", e);
         }
     }
 
@@ -149,12 +149,12 @@ final class RealDiskFile implements DiskFile {
         try {
             channel.close();
         } catch (IOException e) {
-            throw IoErrors.of(path, "close", e);
+            throw IoExceptionMapper.of(path, "close", e);
         }
     }
 
     /// After a call that failed half-way.
-    private void askSize() {
+    private void refreshSize() {
         try {
             sizeBytes = channel.size();
         } catch (IOException _) {
@@ -183,7 +183,7 @@ final class RealDiskFile implements DiskFile {
 
         @Override
         public ByteBuffer slice(long position, int bytes) {
-            FileBounds.checkSlice(path, position, bytes, segment.byteSize());
+            FileBoundsChecks.checkSlice(path, position, bytes, segment.byteSize());
             return segment.asSlice(position, bytes).asByteBuffer();
         }
 

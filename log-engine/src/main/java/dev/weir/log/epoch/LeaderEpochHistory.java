@@ -16,11 +16,11 @@ import java.util.OptionalInt;
 /// **Invariant:** epochs and start offsets both rise strictly. An epoch that wrote nothing is not
 /// in it: the next epoch assigned at the same offset replaces it.
 ///
-/// @param entries oldest epoch first; at most [#ENTRIES_MAX]
+/// @param entries oldest epoch first; at most [#MAX_ENTRIES]
 public record LeaderEpochHistory(List<Entry> entries) {
 
     /// Most entries of one history. Each costs an election that wrote, so it bounds decoding only.
-    public static final int ENTRIES_MAX = 1 << 20;
+    public static final int MAX_ENTRIES = 1 << 20;
 
     private static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES;
     private static final LeaderEpochHistory EMPTY = new LeaderEpochHistory(List.of());
@@ -49,8 +49,8 @@ public record LeaderEpochHistory(List<Entry> entries) {
     /// Refuses entries that do not rise.
     public LeaderEpochHistory {
         entries = List.copyOf(entries);
-        if (entries.size() > ENTRIES_MAX) {
-            throw new IllegalArgumentException(entries.size() + " entries > " + ENTRIES_MAX);
+        if (entries.size() > MAX_ENTRIES) {
+            throw new IllegalArgumentException(entries.size() + " entries > " + MAX_ENTRIES);
         }
         for (var i = 1; i < entries.size(); i++) {
             var before = entries.get(i - 1);
@@ -167,7 +167,7 @@ public record LeaderEpochHistory(List<Entry> entries) {
     public static LeaderEpochHistory decode(ByteBuffer buffer) {
         try {
             var count = buffer.getInt();
-            if (count < 0 || count > ENTRIES_MAX || count > buffer.remaining() / ENTRY_BYTES) {
+            if (count < 0 || count > MAX_ENTRIES || count > buffer.remaining() / ENTRY_BYTES) {
                 throw new IllegalArgumentException("epoch count " + count);
             }
             var entries = new ArrayList<Entry>(count);

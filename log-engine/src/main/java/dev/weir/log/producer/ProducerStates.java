@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-import dev.weir.log.checkpoint.Frame;
+import dev.weir.log.checkpoint.ChecksummedFrame;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ import java.util.Set;
 /// - Within an epoch sequences follow each other; after [Integer#MAX_VALUE] comes 0.
 /// - A batch equal in epoch, base and last sequence to one of the last five is a duplicate. Five is
 ///   also the most batches a producer may have unanswered, so every retry is recognised.
-/// - State that was idle for 24 h is gone. So is, above [#producersMax], the longest idle
+/// - State that was idle for 24 h is gone. So is, above [#maxProducers], the longest idle
 ///   producer's.
 ///
 /// **Threading:** owned by the partition's writer.
@@ -29,13 +29,13 @@ import java.util.Set;
 public final class ProducerStates {
 
     /// Batches remembered a producer; also the most it may have unanswered.
-    public static final int BATCHES_MAX = 5;
+    public static final int MAX_BATCHES = 5;
 
     /// How long an idle producer is remembered, in milliseconds: 24 h.
     public static final long EXPIRATION_MS = 24L * 60 * 60 * 1000;
 
     /// Producers remembered a partition, unless configured otherwise.
-    public static final int PRODUCERS_MAX_DEFAULT = 10_000;
+    public static final int DEFAULT_MAX_PRODUCERS = 10_000;
 
     private static final String SNAPSHOT_KIND = "PROD";
     private static final int SNAPSHOT_VERSION = 1;
@@ -46,12 +46,12 @@ public final class ProducerStates {
     /// In order of last append, longest idle first.
     private final LinkedHashMap<Long, State> states = new LinkedHashMap<>(2);
 
-    private final int producersMax;
+    private final int maxProducers;
     private long mapEndOffset;
 
     private static final class State {
         final short epoch;
-        final ArrayDeque<ProducerBatch> batches = new ArrayDeque<>(BATCHES_MAX);
+        final ArrayDeque<ProducerBatchMetadata> batches = new ArrayDeque<>(MAX_BATCHES);
         long lastAppendMs;
 
         State(short epoch) {
@@ -59,14 +59,14 @@ public final class ProducerStates {
         }
     }
 
-    /// @param producersMax most producers remembered, at least 1
+    /// @param maxProducers most producers remembered, at least 1
     /// @param mapEndOffset log offset up to which the log was looked at: its start
-    public ProducerStates(int producersMax, long mapEndOffset) {
-        if (producersMax < 1 || mapEndOffset < 0) {
+    public ProducerStates(int maxProducers, long mapEndOffset) {
+        if (maxProducers < 1 || mapEndOffset < 0) {
             throw new IllegalArgumentException(
-                    "producersMax " + producersMax + ", mapEndOffset " + mapEndOffset);
+                    "producersMax " + maxProducers + ", mapEndOffset " + mapEndOffset);
         }
-        this.producersMax = producersMax;
+        this.maxProducers = maxProducers;
         this.mapEndOffset = mapEndOffset;
     }
 
@@ -76,8 +76,8 @@ public final class ProducerStates {
     }
 
     /// Most producers remembered.
-    public int producersMax() {
-        return producersMax;
+    public int maxProducers() {
+        return maxProducers;
     }
 
     /// Judges a batch against what the log holds. Changes nothing.
@@ -94,7 +94,7 @@ public final class ProducerStates {
                     "producer %d epoch %d sequence %d count %d"
                             .formatted(producerId, producerEpoch, baseSequence, recordCount));
         }
-        var state = live(producerId, nowMs);
+        var state = unexpiredState(producerId, nowMs);
         if (state.isEmpty()) {
             return baseSequence == 0
                     ? new SequenceCheck.InOrder()
@@ -113,14 +113,15 @@ public final class ProducerStates {
                     ? new SequenceCheck.InOrder()
                     : new SequenceCheck.OutOfOrder(0);
         }
-        var lastSequence = ProducerBatch.sequenceAfter(baseSequence, recordCount - 1);
+        var lastSequence = ProducerBatchMetadata.sequenceAfter(baseSequence, recordCount - 1);
         for (var batch : state.batches) {
             if (batch.baseSequence() == baseSequence && batch.lastSequence() == lastSequence) {
                 return new SequenceCheck.Duplicate(
                         batch.baseOffset(), batch.lastOffset(), batch.timestampMs());
             }
         }
-        var expected = ProducerBatch.sequenceAfter(state.batches.getLast().lastSequence(), 1);
+        var expected =
+                ProducerBatchMetadata.sequenceAfter(state.batches.getLast().lastSequence(), 1);
         return baseSequence == expected
                 ? new SequenceCheck.InOrder()
                 : new SequenceCheck.OutOfOrder(expected);
@@ -130,14 +131,15 @@ public final class ProducerStates {
     /// read again at recovery. The log is right, so nothing is checked but that it goes forward.
     ///
     /// @param nowMs wall time; what is read again at recovery counts as appended now
-    public void append(long producerId, short producerEpoch, ProducerBatch batch, long nowMs) {
+    public void append(
+            long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {
         advanceTo(batch.lastOffset() + 1);
         var state = states.get(producerId);
         if (state == null || state.epoch != producerEpoch || isExpired(state, nowMs)) {
             state = new State(producerEpoch);
         }
         states.putLast(producerId, state);
-        if (state.batches.size() == BATCHES_MAX) {
+        if (state.batches.size() == MAX_BATCHES) {
             state.batches.removeFirst();
         }
         state.batches.addLast(batch);
@@ -184,26 +186,26 @@ public final class ProducerStates {
     /// What a log that begins at an offset has to know of the batches that it does not have.
     ///
     /// @param offset at most [#mapEndOffset]
-    public ProducerStates below(long offset) {
-        var below = new ProducerStates(producersMax, offset);
+    public ProducerStates snapshotAt(long offset) {
+        var snapshot = new ProducerStates(maxProducers, offset);
         states.forEach(
                 (producerId, state) -> {
-                    var kept = new State(state.epoch);
-                    kept.lastAppendMs = state.lastAppendMs;
+                    var retained = new State(state.epoch);
+                    retained.lastAppendMs = state.lastAppendMs;
                     for (var batch : state.batches) {
                         if (batch.lastOffset() < offset) {
-                            kept.batches.addLast(batch);
+                            retained.batches.addLast(batch);
                         }
                     }
-                    if (!kept.batches.isEmpty()) {
-                        below.states.put(producerId, kept);
+                    if (!retained.batches.isEmpty()) {
+                        snapshot.states.put(producerId, retained);
                     }
                 });
-        return below;
+        return snapshot;
     }
 
     /// Whether a cut left the state exact.
-    public enum Truncation {
+    public enum TruncationResult {
         /// The state is that of the log below the cut.
         EXACT,
         /// All that was remembered of some producer lay at or above the cut, so what it wrote
@@ -216,24 +218,25 @@ public final class ProducerStates {
     /// Drops the batches at or above a cut. A cut at or above [#mapEndOffset] drops nothing.
     ///
     /// @param endOffset the new log end, exclusive
-    public Truncation truncateTo(long endOffset) {
+    public TruncationResult truncateTo(long endOffset) {
         if (endOffset >= mapEndOffset) {
-            return Truncation.EXACT;
+            return TruncationResult.EXACT;
         }
         mapEndOffset = endOffset;
         var uncertain = false;
-        for (var each = states.values().iterator(); each.hasNext(); ) {
-            var state = each.next();
+        for (var iterator = states.values().iterator(); iterator.hasNext(); ) {
+            var state = iterator.next();
             state.batches.removeIf(batch -> batch.lastOffset() >= endOffset);
             if (state.batches.isEmpty()) {
-                each.remove();
+                iterator.remove();
                 uncertain = true;
             }
         }
-        return uncertain ? Truncation.REBUILD_NEEDED : Truncation.EXACT;
+        return uncertain ? TruncationResult.REBUILD_NEEDED : TruncationResult.EXACT;
     }
 
-    /// The state as bytes: a [Frame] of kind `PROD`, so they can be stored or sent as they are.
+    /// The state as bytes: a [ChecksummedFrame] of kind `PROD`, so they can be stored or sent as
+    /// they are.
     ///
     /// | size | field |
     /// |-----:|---|
@@ -254,7 +257,7 @@ public final class ProducerStates {
         var buffer = ByteBuffer.allocate(bytes);
         buffer.putLong(mapEndOffset).putInt(states.size());
         states.forEach((producerId, state) -> encode(buffer, producerId, state));
-        return Frame.encode(SNAPSHOT_KIND, SNAPSHOT_VERSION, buffer.array());
+        return ChecksummedFrame.encode(SNAPSHOT_KIND, SNAPSHOT_VERSION, buffer.array());
     }
 
     private static void encode(ByteBuffer buffer, long producerId, State state) {
@@ -269,28 +272,31 @@ public final class ProducerStates {
 
     /// Reads a snapshot.
     ///
-    /// @param producersMax most producers remembered; of more the longest idle are left out
+    /// @param maxProducers most producers remembered; of more the longest idle are left out
     /// @return empty if the bytes are no whole snapshot of a version known here: the state is then
     ///   rebuilt from an older snapshot or from the log's start
-    public static Optional<ProducerStates> decodeSnapshot(byte[] bytes, int producersMax) {
-        return switch (Frame.decode(SNAPSHOT_KIND, SNAPSHOT_VERSION, bytes)) {
-            case Frame.Decoded.Valid(_, var payload) -> decode(payload, producersMax);
-            case Frame.Decoded.Corrupt _, Frame.Decoded.TooNew _ -> Optional.empty();
+    public static Optional<ProducerStates> decodeSnapshot(byte[] bytes, int maxProducers) {
+        return switch (ChecksummedFrame.decode(SNAPSHOT_KIND, SNAPSHOT_VERSION, bytes)) {
+            case ChecksummedFrame.DecodeResult.Valid(_, var payload) ->
+                    decode(payload, maxProducers);
+            case ChecksummedFrame.DecodeResult.Corrupt _,
+                    ChecksummedFrame.DecodeResult.UnsupportedVersion _ ->
+                    Optional.empty();
         };
     }
 
-    private static Optional<ProducerStates> decode(ByteBuffer payload, int producersMax) {
+    private static Optional<ProducerStates> decode(ByteBuffer payload, int maxProducers) {
         try {
-            var result = new ProducerStates(producersMax, payload.getLong());
+            var result = new ProducerStates(maxProducers, payload.getLong());
             var count = payload.getInt();
             for (var i = 0; i < count; i++) {
                 var producerId = payload.getLong();
                 var state = new State(payload.getShort());
                 state.lastAppendMs = payload.getLong();
-                for (var left = payload.get(); left > 0; left--) {
+                for (var remaining = payload.get(); remaining > 0; remaining--) {
                     state.batches.addLast(decodeBatch(payload));
                 }
-                if (state.batches.isEmpty() || state.batches.size() > BATCHES_MAX) {
+                if (state.batches.isEmpty() || state.batches.size() > MAX_BATCHES) {
                     return Optional.empty();
                 }
                 result.states.put(producerId, state);
@@ -302,8 +308,8 @@ public final class ProducerStates {
         }
     }
 
-    private static ProducerBatch decodeBatch(ByteBuffer payload) {
-        return new ProducerBatch(
+    private static ProducerBatchMetadata decodeBatch(ByteBuffer payload) {
+        return new ProducerBatchMetadata(
                 payload.getInt(),
                 payload.getInt(),
                 payload.getLong(),
@@ -312,12 +318,12 @@ public final class ProducerStates {
     }
 
     private void evict() {
-        if (states.size() > producersMax) {
+        if (states.size() > maxProducers) {
             states.pollFirstEntry();
         }
     }
 
-    private Optional<State> live(long producerId, long nowMs) {
+    private Optional<State> unexpiredState(long producerId, long nowMs) {
         var state = states.get(producerId);
         return state == null || isExpired(state, nowMs) ? Optional.empty() : Optional.of(state);
     }

@@ -3,19 +3,19 @@ package dev.weir.log.recovery;
 
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
-import dev.weir.log.compaction.CompactionFile;
+import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.recovery.RecoveryReport.Finding;
-import dev.weir.log.recovery.SegmentRecovery.Action;
-import dev.weir.log.recovery.SegmentRecovery.Facts;
-import dev.weir.log.recovery.SegmentRecovery.Gap;
-import dev.weir.log.recovery.SegmentRecovery.Row;
+import dev.weir.log.recovery.SegmentRecoveryPolicy.Action;
+import dev.weir.log.recovery.SegmentRecoveryPolicy.Gap;
+import dev.weir.log.recovery.SegmentRecoveryPolicy.Rule;
+import dev.weir.log.recovery.SegmentRecoveryPolicy.ScanFacts;
+import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.log.segment.Segment;
-import dev.weir.log.segment.SegmentFileName;
-import dev.weir.log.segment.Sidecar;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.segment.SidecarContent;
 
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Makes a partition's directory into a log again: scans, decides by [SegmentRecovery], acts.
+/// Makes a partition's directory into a log again: scans, decides by [SegmentRecoveryPolicy], acts.
 ///
 /// Everything is judged before anything is changed. Then it acts in truncation's order: segments
 /// that go are renamed away highest first, each durably, and only then is the cut recorded. What is
@@ -37,29 +37,32 @@ public final class LogRecovery {
     private final Disk disk;
     private final Request request;
     private final List<Finding> findings = new ArrayList<>();
-    private final List<Judged> judged = new ArrayList<>();
-    private final List<Long> above = new ArrayList<>();
+    private final List<SegmentDecision> decisions = new ArrayList<>();
+    private final List<Long> segmentsToDrop = new ArrayList<>();
 
     /// Wholly below the log start: their removal was under way.
     private final List<Long> expired = new ArrayList<>();
 
-    private LeaderEpochHistory stored = LeaderEpochHistory.empty();
+    private LeaderEpochHistory storedEpochs = LeaderEpochHistory.empty();
     private LeaderEpochHistory epochs = LeaderEpochHistory.empty();
     private long logStartOffset;
     private long scannedBytes;
 
     /// Whether there is nothing to sync: the log is as a flush that proved all of it left it.
-    private boolean isUntouched = true;
+    private boolean isUnmodified = true;
 
     /// What is asked for.
     ///
     /// @param recoveryPoint offset below which everything had been durable
     /// @param mode what to do about damage below it
     /// @param indexIntervalBytes between entries of a new index
-    /// @param suspectOffset base offset of the first segment that is read as a whole, whatever is
-    ///   known of it; `Long.MAX_VALUE` for none
+    /// @param fullScanFromOffset base offset of the first segment that is read as a whole, whatever
+    ///   is known of it; `Long.MAX_VALUE` for none
     public record Request(
-            long recoveryPoint, RecoveryMode mode, int indexIntervalBytes, long suspectOffset) {
+            long recoveryPoint,
+            RecoveryMode mode,
+            int indexIntervalBytes,
+            long fullScanFromOffset) {
 
         /// Reads only what has to be read.
         public Request(long recoveryPoint, RecoveryMode mode, int indexIntervalBytes) {
@@ -67,7 +70,7 @@ public final class LogRecovery {
         }
 
         /// The same once a segment turned out to have a damaged header.
-        public Request suspecting(long baseOffset) {
+        public Request withFullScanFrom(long baseOffset) {
             return new Request(recoveryPoint, mode, indexIntervalBytes, baseOffset);
         }
     }
@@ -80,15 +83,16 @@ public final class LogRecovery {
     /// @param epochs history of what was kept
     /// @param scannedBytes read and checked
     /// @param findings what was not as a clean close leaves it
-    public record Outcome(
-            List<Segment> segments,
+    public record Result(
+            List<LogSegment> segments,
             long logStartOffset,
             long logEndOffset,
             LeaderEpochHistory epochs,
             long scannedBytes,
             List<Finding> findings) {}
 
-    private record Judged(long baseOffset, SegmentScan.Result scan, Row row, Action action) {}
+    private record SegmentDecision(
+            long baseOffset, SegmentRecoveryScanner.Result scan, Rule rule, Action action) {}
 
     private LogRecovery(PartitionFiles files, Request request) {
         this.files = files;
@@ -99,45 +103,45 @@ public final class LogRecovery {
     /// Recovers. Waits for the disk.
     ///
     /// @throws LogException.CorruptLogException if durable bytes are damaged and the mode is not
-    ///   [RecoveryMode#DROP_UNPROVEN]; nothing was changed
-    public static Outcome recover(PartitionFiles files, Request request) {
+    ///   [RecoveryMode#DROP_UNVERIFIED]; nothing was changed
+    public static Result recover(PartitionFiles files, Request request) {
         return new LogRecovery(files, request).run();
     }
 
-    private Outcome run() {
+    private Result run() {
         if (!files.exists()) {
-            refuseIfDurable(0);
-            return new Outcome(List.of(), 0, 0, epochs, 0, findings);
+            checkRecoveryPointReached(0);
+            return new Result(List.of(), 0, 0, epochs, 0, findings);
         }
-        CompactionFile.recover(files);
+        CompactionCheckpoint.recover(files);
         var bases = new ArrayList<>(files.segmentBaseOffsets());
-        judge(bases);
+        evaluateSegments(bases);
         bases.removeAll(expired);
         removeLeftovers(bases);
-        var segments = new ArrayList<Segment>();
+        var segments = new ArrayList<LogSegment>();
         try {
-            act(segments);
+            applyDecisions(segments);
             var end = segments.isEmpty() ? logStartOffset : segments.getLast().endOffset();
             finishEpochs(end);
-            files.deleteProducersAbove(end);
-            if (!isUntouched || segments.isEmpty()) {
+            files.deleteProducerSnapshotsAbove(end);
+            if (!isUnmodified || segments.isEmpty()) {
                 files.syncEntries(true);
             }
-            return new Outcome(segments, logStartOffset, end, epochs, scannedBytes, findings);
+            return new Result(segments, logStartOffset, end, epochs, scannedBytes, findings);
         } catch (RuntimeException | Error e) {
             // It is tried again; what is left open would make the next try fail for want of files.
-            segments.forEach(segment -> segment.leave(Optional.empty()));
+            segments.forEach(segment -> segment.retire(Optional.empty()));
             throw e;
         }
     }
 
-    private void judge(List<Long> bases) {
+    private void evaluateSegments(List<Long> bases) {
         var readEpochs = files.readEpochs();
-        stored = readEpochs.orElse(LeaderEpochHistory.empty());
-        epochs = stored;
+        storedEpochs = readEpochs.orElse(LeaderEpochHistory.empty());
+        epochs = storedEpochs;
         logStartOffset = files.readLogStart().orElse(0);
         var expected = logStartOffset;
-        var endProved = true;
+        var isEndVerified = true;
         for (var i = 0; i < bases.size(); i++) {
             var base = bases.get(i);
             var next = i + 1 < bases.size() ? bases.get(i + 1) : Long.MAX_VALUE;
@@ -153,26 +157,26 @@ public final class LogRecovery {
             }
             // A gap below the recovery point, above an end that no sidecar proves, may be what the
             // leader's own log looked like.
-            var gap = base > expected && (endProved || base > request.recoveryPoint());
+            var gap = base > expected && (isEndVerified || base > request.recoveryPoint());
             var facts =
-                    new Facts(
+                    new ScanFacts(
                             gap ? Gap.UNEXPLAINED : Gap.NONE,
                             scan.sidecar(),
                             scan.content(),
                             gap ? expected < request.recoveryPoint() : scan.durable(),
                             scan.isEmpty());
-            var row = SegmentRecovery.decide(facts);
-            if (row == Row.DURABLE_SEGMENT_MISSING && !mayDiscard(row, scan)) {
+            var rule = SegmentRecoveryPolicy.decide(facts);
+            if (rule == Rule.DURABLE_SEGMENT_MISSING && !mayDiscard(rule, scan)) {
                 throw LogException.CorruptLogException.missingSegment(
                         files.directory(), expected, base);
             }
             // A clean close leaves a small head as its last flush did.
-            var isFlushedHead =
-                    row == Row.WHOLE_HEAD && scan.end().offset() <= request.recoveryPoint();
-            if (row != Row.WHOLE_ENDED && !isFlushedHead) {
-                found(
+            var isFlushedActive =
+                    rule == Rule.WHOLE_HEAD && scan.end().offset() <= request.recoveryPoint();
+            if (rule != Rule.WHOLE_ENDED && !isFlushedActive) {
+                addFinding(
                         base,
-                        row.name(),
+                        rule.name(),
                         gap
                                 ? "offsets "
                                         + expected
@@ -185,70 +189,78 @@ public final class LogRecovery {
                                         + " bytes; "
                                         + scan.detail());
             }
-            scan.mended().forEach(it -> found(base, "HEADER_MENDED", "at " + it.position()));
+            scan.repairedHeaders()
+                    .forEach(it -> addFinding(base, "HEADER_MENDED", "at " + it.position()));
             var action =
-                    row.action() == Action.REFUSE ? refused(base, row, scan, gap) : row.action();
-            judged.add(new Judged(base, scan, row, action));
+                    rule.action() == Action.REFUSE
+                            ? discardOrThrow(base, rule, scan, gap)
+                            : rule.action();
+            decisions.add(new SegmentDecision(base, scan, rule, action));
             if (scan.wasRead()) {
                 epochs = withStoredTail(scan.epochs(), scan.end().offset());
             }
             if (action == Action.CUT || action == Action.DROP) {
-                above.addAll(bases.subList(i + 1, bases.size()));
-                above.forEach(gone -> found(gone, "ABOVE_A_CUT", "goes with what lies below"));
+                segmentsToDrop.addAll(bases.subList(i + 1, bases.size()));
+                segmentsToDrop.forEach(
+                        droppedBase ->
+                                addFinding(
+                                        droppedBase, "ABOVE_A_CUT", "goes with what lies below"));
                 return;
             }
             expected = scan.end().offset();
-            endProved = scan.usable().isPresent() && scan.usable().get().end() != null;
+            isEndVerified =
+                    scan.usableSidecar().isPresent() && scan.usableSidecar().get().end() != null;
         }
-        refuseIfDurable(expected);
+        checkRecoveryPointReached(expected);
     }
 
-    private SegmentScan.Result scan(long base, long next, boolean everything) {
-        return SegmentScan.scan(
+    private SegmentRecoveryScanner.Result scan(long base, long next, boolean fullScan) {
+        return SegmentRecoveryScanner.scan(
                 disk,
-                new SegmentScan.Request(
+                new SegmentRecoveryScanner.Request(
                         files.log(base),
                         files.sidecar(base),
                         files.identity(base),
                         next,
                         request.recoveryPoint(),
                         epochs,
-                        stored,
-                        everything || base >= request.suspectOffset(),
+                        storedEpochs,
+                        fullScan || base >= request.fullScanFromOffset(),
                         request.indexIntervalBytes()));
     }
 
-    private Action refused(long base, Row row, SegmentScan.Result scan, boolean gap) {
-        if (!mayDiscard(row, scan)) {
+    private Action discardOrThrow(
+            long base, Rule rule, SegmentRecoveryScanner.Result scan, boolean gap) {
+        if (!mayDiscard(rule, scan)) {
             throw new LogException.CorruptLogException(
                     files.log(base),
                     scan.end().position(),
                     "what had been durable up to offset " + request.recoveryPoint(),
-                    row + ": " + scan.detail());
+                    rule + ": " + scan.detail());
         }
-        return gap || row == Row.FOREIGN_SIDECAR || scan.isEmpty() ? Action.DROP : Action.CUT;
+        return gap || rule == Rule.FOREIGN_SIDECAR || scan.isEmpty() ? Action.DROP : Action.CUT;
     }
 
     /// A replica that may be the only copy keeps what follows the damage, for a salvage. The
     /// exception is a readable tail above the recovery point: after a failed flush, a sealed
     /// sidecar does not prove that its batches reached the disk.
-    private boolean mayDiscard(Row row, SegmentScan.Result scan) {
+    private boolean mayDiscard(Rule rule, SegmentRecoveryScanner.Result scan) {
         return switch (request.mode()) {
             case KEEP_ALL -> false;
             case KEEP_VALID_PREFIX ->
-                    row == Row.DURABLE_BYTES_DAMAGED
+                    rule == Rule.DURABLE_BYTES_DAMAGED
                             && scan.end().offset() >= request.recoveryPoint()
                             && !scan.hasUnreadableTail();
-            case DROP_UNPROVEN -> true;
+            case DROP_UNVERIFIED -> true;
         };
     }
 
     /// The end may not fall below what had been durable.
-    private void refuseIfDurable(long end) {
+    private void checkRecoveryPointReached(long end) {
         if (end >= request.recoveryPoint()) {
             return;
         }
-        if (request.mode() != RecoveryMode.DROP_UNPROVEN) {
+        if (request.mode() != RecoveryMode.DROP_UNVERIFIED) {
             throw new LogException.CorruptLogException(
                     files.directory(),
                     0,
@@ -260,7 +272,7 @@ public final class LogRecovery {
 
     private LeaderEpochHistory withStoredTail(LeaderEpochHistory read, long end) {
         var all = read;
-        for (var entry : stored.entries()) {
+        for (var entry : storedEpochs.entries()) {
             if (entry.startOffset() >= end && entry.leaderEpoch() > all.latestEpoch().orElse(-1)) {
                 all = all.assign(entry.leaderEpoch(), entry.startOffset());
             }
@@ -276,7 +288,7 @@ public final class LogRecovery {
         if (leftovers.isEmpty()) {
             return;
         }
-        isUntouched = false;
+        isUnmodified = false;
         // What made a sidecar an orphan may be a renaming that is not durable yet. Were only the
         // sidecar's removal to survive, its batches would be back without the cut in it.
         files.syncEntries(false);
@@ -287,59 +299,59 @@ public final class LogRecovery {
     }
 
     private static boolean isLeftover(String name, List<Long> bases) {
-        var sidecar = SegmentFileName.offsetIn(name, SegmentFileName.SIDECAR);
-        var log = SegmentFileName.offsetIn(name, SegmentFileName.LOG);
+        var sidecar = SegmentFileNames.offsetIn(name, SegmentFileNames.SIDECAR);
+        var log = SegmentFileNames.offsetIn(name, SegmentFileNames.LOG);
         return (sidecar.isPresent() && !bases.contains(sidecar.getAsLong()))
                 || (log.isPresent() && !bases.contains(log.getAsLong()))
-                || name.endsWith(SegmentFileName.GONE)
-                || name.endsWith(SegmentFileName.PREPARED)
-                || name.endsWith(SegmentFileName.CLEANED)
+                || name.endsWith(SegmentFileNames.DELETED)
+                || name.endsWith(SegmentFileNames.PREALLOCATED)
+                || name.endsWith(SegmentFileNames.CLEANED)
                 || name.endsWith(CheckpointFile.TMP_SUFFIX);
     }
 
-    private void act(List<Segment> segments) {
-        above.reversed().forEach(this::drop);
-        if (!judged.isEmpty() && judged.getLast().action() == Action.DROP) {
-            drop(judged.removeLast().baseOffset());
+    private void applyDecisions(List<LogSegment> segments) {
+        segmentsToDrop.reversed().forEach(this::drop);
+        if (!decisions.isEmpty() && decisions.getLast().action() == Action.DROP) {
+            drop(decisions.removeLast().baseOffset());
         }
-        for (var segment : judged) {
+        for (var segment : decisions) {
             segments.addAll(keep(segment));
         }
     }
 
     private void drop(long baseOffset) {
-        isUntouched = false;
-        disk.delete(files.renameAway(baseOffset));
+        isUnmodified = false;
+        disk.delete(files.renameForDeletion(baseOffset));
     }
 
-    private List<Segment> keep(Judged segment) {
+    private List<LogSegment> keep(SegmentDecision segment) {
         var scan = segment.scan();
         var isAbove = scan.end().offset() > request.recoveryPoint();
-        ChangedHeaders.writeBack(disk, files.log(segment.baseOffset()), scan.mended());
+        BatchHeaderRepair.writeBack(disk, files.log(segment.baseOffset()), scan.repairedHeaders());
         if (isAbove && request.mode() == RecoveryMode.KEEP_VALID_PREFIX) {
-            found(segment.baseOffset(), "UNPROVEN_COPIED", "to " + scan.end());
-            return new FreshTail(files, request).copy(segment.baseOffset(), scan);
+            addFinding(segment.baseOffset(), "UNPROVEN_COPIED", "to " + scan.end());
+            return new TailRewriter(files, request).rewrite(segment.baseOffset(), scan);
         }
         // The last one too when it ends below: a cut that was under way may have lowered the point
         // before it made its own record durable.
-        var isLast = segment.baseOffset() == judged.getLast().baseOffset();
-        var isProved = !isLast && !isAbove;
+        var isLast = segment.baseOffset() == decisions.getLast().baseOffset();
+        var isDurable = !isLast && !isAbove;
         var path = files.log(segment.baseOffset());
-        if (isLast && !isAbove && isDurableHead(segment)) {
-            return List.of(durableHead(path, segment));
+        if (isLast && !isAbove && isDurableActive(segment)) {
+            return List.of(openDurableActive(path, segment));
         }
-        isUntouched = false;
-        var sidecar = sidecarOf(segment, isProved || request.mode() == RecoveryMode.KEEP_ALL);
+        isUnmodified = false;
+        var sidecar = sidecarOf(segment, isDurable || request.mode() == RecoveryMode.KEEP_ALL);
         try {
             var file = disk.open(path);
             try {
-                if (!isProved) {
-                    prove(segment, file, sidecar);
+                if (!isDurable) {
+                    makeDurable(segment, file, sidecar);
                 }
                 return List.of(
-                        Segment.recovered(
+                        LogSegment.recovered(
                                 files.context(),
-                                new Segment.SegmentFiles(path, file, sidecar),
+                                new LogSegment.SegmentFiles(path, file, sidecar),
                                 scan.index(),
                                 scan.end()));
             } catch (RuntimeException | Error e) {
@@ -354,31 +366,35 @@ public final class LogRecovery {
 
     /// A head as its last flush left it. No cut of it was under way: that lowers the recovery point
     /// first, so either batches would lie above the point, or the sidecar would have an end.
-    private boolean isDurableHead(Judged segment) {
+    private boolean isDurableActive(SegmentDecision segment) {
         var scan = segment.scan();
         return request.mode() == RecoveryMode.KEEP_ALL
-                && segment.row() == Row.WHOLE_HEAD
-                && scan.usable()
-                        .filter(SidecarContent::isWhole)
+                && segment.rule() == Rule.WHOLE_HEAD
+                && scan.usableSidecar()
+                        .filter(SidecarContent::isIntact)
                         .filter(content -> content.entries().equals(scan.index().view().stored()))
                         .isPresent();
     }
 
     /// Nothing is written: where it ends, the sidecar says with the log's next flush.
-    private Segment durableHead(Path path, Judged segment) {
+    private LogSegment openDurableActive(Path path, SegmentDecision segment) {
         var scan = segment.scan();
         var sidecar =
-                Sidecar.of(disk, files.sidecar(segment.baseOffset()), scan.usable().orElseThrow());
-        return Segment.durableHead(
+                SegmentSidecar.of(
+                        disk,
+                        files.sidecar(segment.baseOffset()),
+                        scan.usableSidecar().orElseThrow());
+        return LogSegment.recoveredActive(
                 files.context(),
-                new Segment.SegmentFiles(path, disk.open(path), sidecar),
+                new LogSegment.SegmentFiles(path, disk.open(path), sidecar),
                 scan.index(),
                 scan.end());
     }
 
-    private static void prove(Judged segment, DiskFile file, Sidecar sidecar) {
+    private static void makeDurable(
+            SegmentDecision segment, DiskFile file, SegmentSidecar sidecar) {
         var scan = segment.scan();
-        if (segment.action() == Action.SEAL && scan.detail().equals(SegmentScan.ZEROS)) {
+        if (segment.action() == Action.SEAL && scan.detail().equals(SegmentRecoveryScanner.ZEROS)) {
             file.trimTo(scan.end().position());
         }
         file.flush();
@@ -386,33 +402,33 @@ public final class LogRecovery {
     }
 
     /// @param isSynced whether a flush makes durable what the present one holds
-    private Sidecar sidecarOf(Judged segment, boolean isSynced) {
+    private SegmentSidecar sidecarOf(SegmentDecision segment, boolean isSynced) {
         var scan = segment.scan();
         var path = files.sidecar(segment.baseOffset());
         // One that names a later end is of a segment whose tail has a file of its own by now: were
         // that one cut away, the old tail would be back.
         var usable =
-                scan.usable()
-                        .filter(SidecarContent::isWhole)
+                scan.usableSidecar()
+                        .filter(SidecarContent::isIntact)
                         .filter(content -> scan.end().equals(content.end()));
         if (segment.action() == Action.KEEP && isSynced && usable.isPresent()) {
-            return Sidecar.of(disk, path, usable.get());
+            return SegmentSidecar.of(disk, path, usable.get());
         }
         var entries = scan.index().view().stored();
         // A new life: what an older sidecar of this name says is about bytes that may be gone.
-        return Sidecar.replace(
+        return SegmentSidecar.replace(
                 disk, path, files.identity(segment.baseOffset()), entries, scan.end());
     }
 
     private void finishEpochs(long end) {
         epochs = epochs.truncateFromEnd(end);
-        if (!epochs.equals(stored)) {
-            isUntouched = false;
+        if (!epochs.equals(storedEpochs)) {
+            isUnmodified = false;
             files.writeEpochs(epochs);
         }
     }
 
-    private void found(long base, String rule, String detail) {
-        findings.add(new Finding(SegmentFileName.of(base, SegmentFileName.LOG), rule, detail));
+    private void addFinding(long base, String rule, String detail) {
+        findings.add(new Finding(SegmentFileNames.of(base, SegmentFileNames.LOG), rule, detail));
     }
 }

@@ -3,11 +3,11 @@ package dev.weir.log.recovery;
 
 import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.log.segment.Segment;
 import dev.weir.log.segment.SegmentList;
-import dev.weir.log.segment.SegmentPart;
-import dev.weir.record.BatchCheck;
+import dev.weir.log.segment.SegmentRange;
+import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 /// included. So it is written where it lies, beside everything else that happens to the log, and a
 /// crash half-way leaves damage that the next look finds.
 ///
-/// **Threading:** [#isDamaged] by any thread; looks by one at a time, which waits for the disk and
+/// **Threading:** [#isCorrupt] by any thread; looks by one at a time, which waits for the disk and
 /// for the copies.
 public final class LogScrub {
 
@@ -44,41 +44,42 @@ public final class LogScrub {
 
     /// Where good copies are. May wait.
     @FunctionalInterface
-    public interface Copies {
+    public interface RepairReader {
 
         /// There are none.
-        Copies NONE = (_, _) -> Optional.empty();
+        RepairReader NONE = (_, _) -> Optional.empty();
 
         /// Reads whole batches.
         ///
         /// @param offset of the first one
-        /// @param bytesMax most bytes, except for the first batch
+        /// @param maxBytes most bytes, except for the first batch
         /// @return empty if nobody has them now
-        Optional<ByteBuffer> read(long offset, int bytesMax);
+        Optional<ByteBuffer> read(long offset, int maxBytes);
     }
 
     /// How a look is made.
     ///
-    /// @param copies mend what is damaged
-    /// @param pace told of bytes that were read, and may wait
+    /// @param repairReader mend what is damaged
+    /// @param throttle told of bytes that were read, and may wait
     /// @param startOffset first offset that may be read: nobody gives out what lies below
     /// @param nowMs wall time
-    public record Order(Copies copies, IntConsumer pace, long startOffset, long nowMs) {}
+    public record Options(
+            RepairReader repairReader, IntConsumer throttle, long startOffset, long nowMs) {}
 
     /// What a look found.
     ///
-    /// @param lookedAtBytes that were read
-    /// @param damagedParts places that were not as written
-    /// @param mendedParts those of them that are again
-    public record Found(long lookedAtBytes, int damagedParts, int mendedParts) {
+    /// @param scannedBytes that were read
+    /// @param corruptRanges places that were not as written
+    /// @param repairedRanges those of them that are again
+    public record ScanResult(long scannedBytes, int corruptRanges, int repairedRanges) {
 
-        static final Found NOTHING = new Found(0, 0, 0);
+        static final ScanResult EMPTY = new ScanResult(0, 0, 0);
     }
 
     /// Whether some of the log is known to be damaged.
-    public boolean isDamaged() {
+    public boolean isCorrupt() {
         for (var segment : segments.get().all()) {
-            if (segment.isDamaged()) {
+            if (segment.isCorrupt()) {
                 return true;
             }
         }
@@ -86,19 +87,19 @@ public final class LogScrub {
     }
 
     /// Base offset of the first damaged segment.
-    public OptionalLong firstDamaged() {
+    public OptionalLong firstCorruptSegment() {
         return segments.get().all().stream()
-                .filter(Segment::isDamaged)
-                .mapToLong(Segment::baseOffset)
+                .filter(LogSegment::isCorrupt)
+                .mapToLong(LogSegment::baseOffset)
                 .findFirst();
     }
 
     /// Base offsets of the segments in which something lies still, lowest first: also of a head
     /// that has been left alone for a while, and may be for years.
-    public List<Long> still() {
+    public List<Long> settledSegments() {
         return segments.get().all().stream()
-                .filter(Segment::isStill)
-                .map(Segment::baseOffset)
+                .filter(LogSegment::hasSettledData)
+                .map(LogSegment::baseOffset)
                 .toList();
     }
 
@@ -106,15 +107,15 @@ public final class LogScrub {
     ///
     /// @param baseOffset of the segment
     /// @throws LogException a disk failed, or has no room
-    public Found look(long baseOffset, Order order) {
+    public ScanResult scan(long baseOffset, Options options) {
         var found =
                 segments.get().all().stream().filter(s -> s.baseOffset() == baseOffset).findFirst();
         if (found.isEmpty() || !found.get().tryRetain()) {
-            return Found.NOTHING;
+            return ScanResult.EMPTY;
         }
         var segment = found.get();
         try {
-            return new Look(segment, order).run();
+            return new Look(segment, options).run();
         } finally {
             segment.release();
         }
@@ -122,24 +123,24 @@ public final class LogScrub {
 
     private final class Look {
 
-        private final Segment segment;
-        private final Order order;
+        private final LogSegment segment;
+        private final Options options;
         private ByteBuffer buffer;
-        private long lookedAtBytes;
-        private int damagedParts;
-        private int mendedParts;
+        private long scannedBytes;
+        private int corruptRanges;
+        private int repairedRanges;
 
         /// Start positions of the pages that could not be read.
         private final Set<Long> unreadable = new HashSet<>();
 
-        Look(Segment segment, Order order) {
+        Look(LogSegment segment, Options options) {
             this.segment = segment;
-            this.order = order;
+            this.options = options;
             this.buffer = ByteBuffer.allocateDirect(Math.min(LOOK_BYTES, segment.sizeBytes()));
         }
 
-        Found run() {
-            var before = segment.damagesFound();
+        ScanResult run() {
+            var before = segment.corruptionCount();
             for (var next = next(0, LOOK_BYTES); next.isPresent(); ) {
                 var part = next.get();
                 next =
@@ -147,31 +148,31 @@ public final class LogScrub {
                                 isAsWritten(part) ? part.to().position() : mendWithin(part),
                                 LOOK_BYTES);
             }
-            if (damagedParts > mendedParts) {
-                segment.noteDamage();
+            if (corruptRanges > repairedRanges) {
+                segment.markCorrupt();
             } else {
-                segment.mended(before);
+                segment.markRepaired(before);
             }
-            return new Found(lookedAtBytes, damagedParts, mendedParts);
+            return new ScanResult(scannedBytes, corruptRanges, repairedRanges);
         }
 
-        private Optional<SegmentPart> next(int position, int bytes) {
-            return SegmentPart.covering(segment, position, position + bytes);
+        private Optional<SegmentRange> next(int position, int bytes) {
+            return SegmentRange.covering(segment, position, position + bytes);
         }
 
-        private boolean isAsWritten(SegmentPart part) {
+        private boolean isAsWritten(SegmentRange part) {
             if (buffer.capacity() < part.sizeBytes()) {
                 buffer = ByteBuffer.allocateDirect(part.sizeBytes());
             }
             buffer.clear().limit(part.sizeBytes());
             segment.file().read(part.from().position(), buffer, unreadable::add);
-            lookedAtBytes += buffer.position();
-            order.pace().accept(buffer.position());
-            return part.isAsWrittenFrom(order.startOffset(), buffer.flip());
+            scannedBytes += buffer.position();
+            options.throttle().accept(buffer.position());
+            return part.isIntactFrom(options.startOffset(), buffer.flip());
         }
 
         /// @return the position up to which the segment has been examined
-        private int mendWithin(SegmentPart damaged) {
+        private int mendWithin(SegmentRange damaged) {
             var at = damaged.from().position();
             while (at < damaged.to().position()) {
                 var one = next(at, 1).orElse(null);
@@ -179,7 +180,7 @@ public final class LogScrub {
                     return damaged.to().position(); // It was cut meanwhile.
                 }
                 // What lies below the start nobody reads, and nobody gives out.
-                if (one.to().offset() > order.startOffset() && !isAsWritten(one)) {
+                if (one.to().offset() > options.startOffset() && !isAsWritten(one)) {
                     at = repairFrom(one);
                 } else {
                     at = one.to().position();
@@ -192,7 +193,7 @@ public final class LogScrub {
         /// share an unreadable page with it: such a page has to be written at once.
         ///
         /// @return the end position of the last of these parts
-        private int repairFrom(SegmentPart first) {
+        private int repairFrom(SegmentRange first) {
             var copies = new ArrayList<ByteBuffer>();
             var isComplete = true;
             var last = first;
@@ -205,7 +206,7 @@ public final class LogScrub {
                 isComplete = copy.isPresent();
                 if (isComplete) {
                     copies.add(copy.orElseThrow());
-                    DamagedBytes.keep(files, part, buffer, order.nowMs());
+                    DamagedBytes.keep(files, part, buffer, options.nowMs());
                 }
                 int end = part.to().position();
                 var following = splitsUnreadablePage(end) ? next(end, 1).orElse(null) : null;
@@ -215,9 +216,9 @@ public final class LogScrub {
                 last = following;
                 var _ = isAsWritten(last);
             }
-            var range = new SegmentPart(first.from(), last.to());
-            damagedParts++;
-            mendedParts += isComplete && overwrite(range, copies) ? 1 : 0;
+            var range = new SegmentRange(first.from(), last.to());
+            corruptRanges++;
+            repairedRanges += isComplete && overwrite(range, copies) ? 1 : 0;
             return range.to().position();
         }
 
@@ -228,12 +229,12 @@ public final class LogScrub {
 
         /// Pads the write to whole pages where they are unreadable, but only over bytes that are
         /// not served: below the log start, or beyond the end of a sealed segment.
-        private boolean overwrite(SegmentPart range, List<ByteBuffer> copies) {
+        private boolean overwrite(SegmentRange range, List<ByteBuffer> copies) {
             int from = range.from().position();
             int to = range.to().position();
             int before = splitsUnreadablePage(from) ? from % DiskFile.PAGE_BYTES : 0;
             int after = splitsUnreadablePage(to) ? Math.floorMod(-to, DiskFile.PAGE_BYTES) : 0;
-            if ((before > 0 && range.from().offset() > order.startOffset())
+            if ((before > 0 && range.from().offset() > options.startOffset())
                     || (after > 0 && !(segment.isSealed() && to == segment.sizeBytes()))
                     || from > segment.file().sizeBytes()) {
                 return false;
@@ -248,24 +249,25 @@ public final class LogScrub {
             return next(from, range.sizeBytes()).filter(this::isAsWritten).isPresent();
         }
 
-        private boolean isProved(SegmentPart part, ByteBuffer copy) {
-            if (!part.isAsWrittenFrom(order.startOffset(), copy)) {
-                return part.isSameButForSums(buffer, copy) && segment.sumAnew(part, copy);
+        private boolean isProved(SegmentRange part, ByteBuffer copy) {
+            if (!part.isIntactFrom(options.startOffset(), copy)) {
+                return part.matchesExceptChecksums(buffer, copy)
+                        && segment.rebuildChecksums(part, copy);
             }
             if (!part.hasMaxTimestampOf(copy)) {
                 // The index was built from the corrupt batch. Retention and lookups by time use it.
-                var _ = segment.sumAnew(part, copy);
+                var _ = segment.rebuildChecksums(part, copy);
             }
             return true;
         }
 
-        private Optional<ByteBuffer> copy(SegmentPart part) {
+        private Optional<ByteBuffer> copy(SegmentRange part) {
             var copy = ByteBuffer.allocate(part.sizeBytes());
             var offset = takeUnread(part.from().offset(), copy);
             while (copy.hasRemaining()) {
                 // A batch can contain the start offset, and replicas refuse offsets below it.
-                long readOffset = Math.max(offset, order.startOffset());
-                var read = order.copies().read(readOffset, copy.remaining()).orElse(null);
+                long readOffset = Math.max(offset, options.startOffset());
+                var read = options.repairReader().read(readOffset, copy.remaining()).orElse(null);
                 var next = read == null ? offset : take(read, offset, copy);
                 if (next == offset) {
                     return Optional.empty();
@@ -280,9 +282,9 @@ public final class LogScrub {
             var next = offset;
             for (var at = 0;
                     BatchValidator.checkStoredHeader(buffer, at, buffer.limit() - at)
-                                    instanceof BatchCheck.Valid(var batch)
+                                    instanceof BatchValidationResult.Valid(var batch)
                             && batch.baseOffset() >= next
-                            && batch.nextOffset() <= order.startOffset();
+                            && batch.nextOffset() <= options.startOffset();
                     at += batch.sizeBytes()) {
                 copy.put(batch.bytes());
                 next = batch.nextOffset();
@@ -295,7 +297,7 @@ public final class LogScrub {
             var next = offset;
             for (var at = read.position(); at < read.limit(); ) {
                 if (!(BatchValidator.checkStored(read, at, read.limit() - at)
-                                instanceof BatchCheck.Valid(var batch))
+                                instanceof BatchValidationResult.Valid(var batch))
                         || batch.baseOffset() < next
                         || batch.sizeBytes() > copy.remaining()) {
                     return next;
@@ -317,7 +319,7 @@ public final class LogScrub {
         private static final int BYTES_MAX = 1 << 20;
         private static final long KEPT_MS = 7L * 24 * 60 * 60 * 1_000;
 
-        static void keep(PartitionFiles files, SegmentPart part, ByteBuffer bytes, long nowMs) {
+        static void keep(PartitionFiles files, SegmentRange part, ByteBuffer bytes, long nowMs) {
             var disk = files.context().disk();
             try {
                 var kept =

@@ -14,5 +14,5 @@ public enum RecoveryMode {
 
     /// After a failure of the directory, where other replicas hold the rest: drop everything above
     /// the recovery point, and of what lies below keep what is valid.
-    DROP_UNPROVEN
+    DROP_UNVERIFIED
 }

@@ -31,7 +31,7 @@ public record RecoveryReport(
     }
 
     /// The same, of a log that was then cut because nothing above was proved.
-    public RecoveryReport cutTo(long endOffset) {
+    public RecoveryReport truncatedTo(long endOffset) {
         if (endOffset >= logEndOffset) {
             return this;
         }

@@ -17,13 +17,13 @@ import java.util.TreeMap;
 /// @param startOffset the log start offset
 /// @param endOffset the offset that the next record gets
 /// @param epochs the leader epochs that the rebuilt log follows
-/// @param pieces where each intact range is read from; ascending and disjoint
+/// @param sourceRanges where each intact range is read from; ascending and disjoint
 public record SalvagePlan(
         int nodeId,
         long startOffset,
         long endOffset,
         LeaderEpochHistory epochs,
-        List<Piece> pieces) {
+        List<SourceRange> sourceRanges) {
 
     /// Offsets that are skipped when the newest records are lost. The checkpoints trail the log by
     /// about a second, so offsets above the known end may have been acknowledged.
@@ -34,14 +34,14 @@ public record SalvagePlan(
     /// @param isComplete whether the replica is in the ISR or ELR, so that it had every committed
     ///   record
     /// @param mayRebuild whether the replica has lost data, so that its log is replaced in any case
-    public record Source(int nodeId, boolean isComplete, boolean mayRebuild, LogSummary log) {}
+    public record Source(int nodeId, boolean isComplete, boolean mayRebuild, SalvageSummary log) {}
 
     /// Offsets that are taken from one directory of one node.
-    public record Piece(OffsetRange range, int nodeId, String directory) {}
+    public record SourceRange(OffsetRange range, int nodeId, String directory) {}
 
     /// Copies the list.
     public SalvagePlan {
-        pieces = List.copyOf(pieces);
+        sourceRanges = List.copyOf(sourceRanges);
     }
 
     /// Computes the plan.
@@ -71,7 +71,7 @@ public record SalvagePlan(
     private static SalvagePlan of(int nodeId, List<Source> sources, LeaderEpochHistory epochs) {
         long start = sources.stream().mapToLong(it -> it.log().startOffset()).max().orElse(0);
         long knownEnd = start;
-        var pieces = new TreeMap<Long, Piece>();
+        var sourceRanges = new TreeMap<Long, SourceRange>();
         // Local segments come first because they can stay where they are.
         var localFirst = Comparator.comparing((Source source) -> source.nodeId() != nodeId);
         for (var source : sources.stream().sorted(localFirst).toList()) {
@@ -80,19 +80,21 @@ public record SalvagePlan(
             for (var range : source.log().intact()) {
                 for (var gap :
                         gaps(
-                                pieces.values(),
+                                sourceRanges.values(),
                                 Math.max(start, range.from()),
                                 Math.min(limit, range.to()))) {
-                    pieces.put(
-                            gap.from(), new Piece(gap, source.nodeId(), source.log().directory()));
+                    sourceRanges.put(
+                            gap.from(),
+                            new SourceRange(gap, source.nodeId(), source.log().directory()));
                 }
             }
         }
-        long intactEnd = pieces.isEmpty() ? start : pieces.lastEntry().getValue().range().to();
+        long intactEnd =
+                sourceRanges.isEmpty() ? start : sourceRanges.lastEntry().getValue().range().to();
         boolean isEndCertain =
                 intactEnd >= knownEnd && sources.stream().anyMatch(Source::isComplete);
         long end = isEndCertain ? intactEnd : Math.max(intactEnd, knownEnd) + END_MARGIN;
-        return new SalvagePlan(nodeId, start, end, epochs, List.copyOf(pieces.values()));
+        return new SalvagePlan(nodeId, start, end, epochs, List.copyOf(sourceRanges.values()));
     }
 
     /// Returns the offset from which a log may hold other records than the reference (KIP-101).
@@ -112,15 +114,16 @@ public record SalvagePlan(
     }
 
     /// Returns the offsets between `from` and `to` that none of the ascending pieces covers.
-    private static List<OffsetRange> gaps(Collection<Piece> pieces, long from, long to) {
+    private static List<OffsetRange> gaps(
+            Collection<SourceRange> sourceRanges, long from, long to) {
         var gaps = new ArrayList<OffsetRange>();
         long at = from;
-        for (var piece : pieces) {
-            long gapEnd = Math.min(to, piece.range().from());
+        for (var sourceRange : sourceRanges) {
+            long gapEnd = Math.min(to, sourceRange.range().from());
             if (at < gapEnd) {
                 gaps.add(new OffsetRange(at, gapEnd));
             }
-            at = Math.max(at, piece.range().to());
+            at = Math.max(at, sourceRange.range().to());
         }
         if (at < to) {
             gaps.add(new OffsetRange(at, to));
@@ -134,12 +137,12 @@ public record SalvagePlan(
 
     /// The offsets that are skipped as a precaution at the end of the log: 0 or [#END_MARGIN].
     public long skippedOffsets() {
-        long intactEnd = pieces.isEmpty() ? startOffset : pieces.getLast().range().to();
+        long intactEnd = sourceRanges.isEmpty() ? startOffset : sourceRanges.getLast().range().to();
         return endOffset > intactEnd ? END_MARGIN : 0;
     }
 
     /// The offsets that are known to have been written and that no replica has any more.
-    public List<OffsetRange> lost() {
-        return gaps(pieces, startOffset, endOffset - skippedOffsets());
+    public List<OffsetRange> lostRanges() {
+        return gaps(sourceRanges, startOffset, endOffset - skippedOffsets());
     }
 }

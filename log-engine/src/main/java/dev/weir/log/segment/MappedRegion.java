@@ -17,11 +17,11 @@ public final class MappedRegion {
 
     private final MappedBytes bytes;
     private final ByteBuffer view;
-    private final MapBudget budget;
+    private final MmapBudget budget;
     private final Runnable onUnmapped;
     private final AtomicInteger references = new AtomicInteger(1);
 
-    MappedRegion(MappedBytes bytes, MapBudget budget, Runnable onUnmapped) {
+    MappedRegion(MappedBytes bytes, MmapBudget budget, Runnable onUnmapped) {
         this.bytes = bytes;
         this.view = bytes.slice(0, Math.toIntExact(bytes.sizeBytes()));
         this.budget = budget;
@@ -60,11 +60,11 @@ public final class MappedRegion {
     ///
     /// @throws IllegalStateException if there is none
     void release() {
-        var left = references.decrementAndGet();
-        if (left < 0) {
+        var remaining = references.decrementAndGet();
+        if (remaining < 0) {
             throw new IllegalStateException("released more often than retained");
         }
-        if (left == 0) {
+        if (remaining == 0) {
             budget.unmap(this);
         }
     }

@@ -26,7 +26,7 @@ public final class PartitionFiles {
 
     private static final String EPOCHS = "leader-epochs";
     private static final String LOG_START = "log-start";
-    private static final int PRODUCERS_BYTES_MAX = 64 << 20;
+    private static final int MAX_PRODUCER_SNAPSHOT_BYTES = 64 << 20;
 
     private final SegmentContext context;
     private final Path directory;
@@ -56,7 +56,7 @@ public final class PartitionFiles {
     }
 
     /// Returns the files of the same partition in another directory of this disk.
-    public PartitionFiles in(Path otherDirectory) {
+    public PartitionFiles withDirectory(Path otherDirectory) {
         return new PartitionFiles(context, otherDirectory, partition, directoryId, nonces);
     }
 
@@ -87,10 +87,10 @@ public final class PartitionFiles {
 
     /// All entries are durable on return.
     ///
-    /// @param parentToo whether the directory itself may be new
-    public void syncEntries(boolean parentToo) {
+    /// @param includeParent whether the directory itself may be new
+    public void syncEntries(boolean includeParent) {
         disk().syncDirectory(directory);
-        if (parentToo) {
+        if (includeParent) {
             disk().syncDirectory(Objects.requireNonNull(directory.getParent()));
         }
     }
@@ -112,12 +112,12 @@ public final class PartitionFiles {
 
     /// Where the batches of a segment are.
     public Path log(long baseOffset) {
-        return directory.resolve(SegmentFileName.of(baseOffset, SegmentFileName.LOG));
+        return directory.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.LOG));
     }
 
     /// Where its sidecar is.
     public Path sidecar(long baseOffset) {
-        return directory.resolve(SegmentFileName.of(baseOffset, SegmentFileName.SIDECAR));
+        return directory.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.SIDECAR));
     }
 
     /// A file that was made ready to become the next segment.
@@ -125,19 +125,19 @@ public final class PartitionFiles {
     /// @param file open, holding only zeros
     /// @param path its present name
     /// @param bytes its size, counted by the space budget
-    public record Prepared(DiskFile file, Path path, long bytes) {}
+    public record PreallocatedFile(DiskFile file, Path path, long bytes) {}
 
     /// Allocates a file for the next segment. For the background.
     ///
     /// @param synced whether its zeros are durable on return
     /// @return empty if the budget or the disk has no room
-    public Optional<Prepared> prepare(int bytes, boolean synced) {
-        if (!context.space().tryReserve(bytes)) {
+    public Optional<PreallocatedFile> preallocate(int bytes, boolean synced) {
+        if (!context.preallocationBudget().tryReserve(bytes)) {
             return Optional.empty();
         }
         var path =
                 directory.resolve(
-                        "%016x%s".formatted(nonces.getAsLong(), SegmentFileName.PREPARED));
+                        "%016x%s".formatted(nonces.getAsLong(), SegmentFileNames.PREALLOCATED));
         DiskFile file = null;
         try {
             file = disk().create(path);
@@ -145,9 +145,9 @@ public final class PartitionFiles {
             if (synced) {
                 file.flush();
             }
-            return Optional.of(new Prepared(file, path, bytes));
+            return Optional.of(new PreallocatedFile(file, path, bytes));
         } catch (LogException e) {
-            context.space().free(bytes);
+            context.preallocationBudget().free(bytes);
             if (file != null) {
                 file.close();
                 deleteQuietly(path);
@@ -157,10 +157,10 @@ public final class PartitionFiles {
     }
 
     /// Gives a prepared file up.
-    public void discard(Prepared prepared) {
-        context.space().free(prepared.bytes());
-        prepared.file().close();
-        deleteQuietly(prepared.path());
+    public void discard(PreallocatedFile preallocated) {
+        context.preallocationBudget().free(preallocated.bytes());
+        preallocated.file().close();
+        deleteQuietly(preallocated.path());
     }
 
     private void deleteQuietly(Path path) {
@@ -173,16 +173,17 @@ public final class PartitionFiles {
 
     /// Makes the files of a new segment. Nothing of them is durable on return. When it throws, no
     /// file of these names is left that a later call would meet.
-    public Segment.SegmentFiles createSegment(long baseOffset, Optional<Prepared> prepared) {
+    public LogSegment.SegmentFiles createSegment(
+            long baseOffset, Optional<PreallocatedFile> preallocated) {
         var sidecarPath = sidecar(baseOffset);
-        var sidecar = Sidecar.create(disk(), sidecarPath, identity(baseOffset));
+        var sidecar = SegmentSidecar.create(disk(), sidecarPath, identity(baseOffset));
         var path = log(baseOffset);
         try {
-            if (prepared.isPresent()) {
-                disk().rename(prepared.get().path(), path);
-                return new Segment.SegmentFiles(path, prepared.get().file(), sidecar);
+            if (preallocated.isPresent()) {
+                disk().rename(preallocated.get().path(), path);
+                return new LogSegment.SegmentFiles(path, preallocated.get().file(), sidecar);
             }
-            return new Segment.SegmentFiles(path, disk().create(path), sidecar);
+            return new LogSegment.SegmentFiles(path, disk().create(path), sidecar);
         } catch (LogException e) {
             sidecar.close();
             deleteQuietly(sidecarPath);
@@ -196,15 +197,15 @@ public final class PartitionFiles {
     /// called again, and goes on where that one stopped.
     ///
     /// @return the new name of the batches
-    public Path renameAway(long baseOffset) {
+    public Path renameForDeletion(long baseOffset) {
         var log = log(baseOffset);
-        var gone = renamedAlready(log).orElseGet(() -> renameAway(log));
+        var deleted = findRenamed(log).orElseGet(() -> renameForDeletion(log));
         disk().syncDirectory(directory);
         var sidecar = sidecar(baseOffset);
         if (disk().exists(sidecar)) {
-            deleteQuietly(renameAway(sidecar));
+            deleteQuietly(renameForDeletion(sidecar));
         }
-        return gone;
+        return deleted;
     }
 
     /// Takes a segment out of the log that lies wholly below the recorded log start. Nothing has to
@@ -212,15 +213,15 @@ public final class PartitionFiles {
     ///
     /// @return the new name of the batches
     public Path renameExpired(long baseOffset) {
-        var gone = renameAway(log(baseOffset));
+        var deleted = renameForDeletion(log(baseOffset));
         var sidecar = sidecar(baseOffset);
         if (disk().exists(sidecar)) {
-            deleteQuietly(renameAway(sidecar));
+            deleteQuietly(renameForDeletion(sidecar));
         }
-        return gone;
+        return deleted;
     }
 
-    private Optional<Path> renamedAlready(Path log) {
+    private Optional<Path> findRenamed(Path log) {
         if (disk().exists(log)) {
             return Optional.empty();
         }
@@ -229,21 +230,22 @@ public final class PartitionFiles {
                 .filter(
                         path -> {
                             var name = path.getFileName().toString();
-                            return name.startsWith(prefix) && name.endsWith(SegmentFileName.GONE);
+                            return name.startsWith(prefix)
+                                    && name.endsWith(SegmentFileNames.DELETED);
                         })
                 .findFirst();
     }
 
-    private Path renameAway(Path path) {
-        var gone =
+    private Path renameForDeletion(Path path) {
+        var deleted =
                 path.resolveSibling(
                         "%s.%016x%s"
                                 .formatted(
                                         path.getFileName(),
                                         nonces.getAsLong(),
-                                        SegmentFileName.GONE));
-        disk().rename(path, gone);
-        return gone;
+                                        SegmentFileNames.DELETED));
+        disk().rename(path, deleted);
+        return deleted;
     }
 
     /// Reads the epoch history.
@@ -299,34 +301,35 @@ public final class PartitionFiles {
     }
 
     /// Reads the producer states at an offset.
-    public Optional<ProducerStates> readProducers(long offset, int producersMax) {
-        return CheckpointFile.readBytes(disk(), producers(offset), PRODUCERS_BYTES_MAX)
-                .flatMap(bytes -> ProducerStates.decodeSnapshot(bytes, producersMax))
+    public Optional<ProducerStates> readProducerSnapshot(long offset, int maxProducers) {
+        return CheckpointFile.readBytes(
+                        disk(), producerSnapshotPath(offset), MAX_PRODUCER_SNAPSHOT_BYTES)
+                .flatMap(bytes -> ProducerStates.decodeSnapshot(bytes, maxProducers))
                 .filter(states -> states.mapEndOffset() == offset);
     }
 
     /// Writes producer states. Durable on return.
     ///
     /// @param snapshot from [ProducerStates#encodeSnapshot]
-    public void writeProducers(long offset, byte[] snapshot) {
-        var name = SegmentFileName.of(offset, SegmentFileName.PRODUCERS);
+    public void writeProducerSnapshot(long offset, byte[] snapshot) {
+        var name = SegmentFileNames.of(offset, SegmentFileNames.PRODUCERS);
         CheckpointFile.replace(disk(), directory, name, snapshot);
     }
 
     /// Base offsets of the segment files, ascending.
     public List<Long> segmentBaseOffsets() {
-        return offsetsInNames(SegmentFileName.LOG);
+        return offsetsInNames(SegmentFileNames.LOG);
     }
 
     /// Offsets at which there are producer states, rising.
     public List<Long> producerSnapshots() {
-        return offsetsInNames(SegmentFileName.PRODUCERS);
+        return offsetsInNames(SegmentFileNames.PRODUCERS);
     }
 
     private List<Long> offsetsInNames(String suffix) {
         return disk().list(directory).stream()
                 .map(path -> path.getFileName().toString())
-                .map(name -> SegmentFileName.offsetIn(name, suffix))
+                .map(name -> SegmentFileNames.offsetIn(name, suffix))
                 .filter(OptionalLong::isPresent)
                 .map(OptionalLong::getAsLong)
                 .sorted()
@@ -335,26 +338,26 @@ public final class PartitionFiles {
 
     /// Removes all but the newest producer states. Those at the log start stay as long as it does:
     /// they came with a reset, and no batch of the log could tell them again.
-    public void deleteOldestProducers(int kept, long logStartOffset) {
+    public void deleteOldProducerSnapshots(int retainCount, long logStartOffset) {
         var all = producerSnapshots();
-        for (var at : all.subList(0, Math.max(0, all.size() - kept))) {
+        for (var at : all.subList(0, Math.max(0, all.size() - retainCount))) {
             if (at != logStartOffset) {
-                disk().delete(producers(at));
+                disk().delete(producerSnapshotPath(at));
             }
         }
     }
 
     /// Removes the producer states above an offset. Durable on return.
-    public void deleteProducersAbove(long offset) {
+    public void deleteProducerSnapshotsAbove(long offset) {
         var above = producerSnapshots().stream().filter(at -> at > offset).toList();
-        above.forEach(at -> disk().delete(producers(at)));
+        above.forEach(at -> disk().delete(producerSnapshotPath(at)));
         if (!above.isEmpty()) {
             disk().syncDirectory(directory);
         }
     }
 
-    private Path producers(long offset) {
-        return directory.resolve(SegmentFileName.of(offset, SegmentFileName.PRODUCERS));
+    private Path producerSnapshotPath(long offset) {
+        return directory.resolve(SegmentFileNames.of(offset, SegmentFileNames.PRODUCERS));
     }
 
     private CheckpointFile epochsFile() {
@@ -367,8 +370,8 @@ public final class PartitionFiles {
 
     private static Optional<ByteBuffer> read(CheckpointFile file) {
         return switch (file.read()) {
-            case CheckpointFile.Content.Present(_, var payload) -> Optional.of(payload);
-            case CheckpointFile.Content.Missing _, CheckpointFile.Content.Corrupt _ ->
+            case CheckpointFile.ReadOutcome.Present(_, var payload) -> Optional.of(payload);
+            case CheckpointFile.ReadOutcome.Missing _, CheckpointFile.ReadOutcome.Corrupt _ ->
                     Optional.empty();
         };
     }

@@ -8,9 +8,13 @@ import java.util.concurrent.Executor;
 /// What all segments of one data directory share.
 ///
 /// @param disk where they are
-/// @param maps mappings
-/// @param space prepared space
+/// @param mmapBudget mappings
+/// @param preallocationBudget prepared space
 /// @param background runs what nobody waits for
 /// @param buffers for reads through channels
 public record SegmentContext(
-        Disk disk, MapBudget maps, SpaceBudget space, Executor background, ReadBuffers buffers) {}
+        Disk disk,
+        MmapBudget mmapBudget,
+        PreallocationBudget preallocationBudget,
+        Executor background,
+        ReadBufferPool buffers) {}

@@ -14,7 +14,7 @@ public record SegmentIdentity(
         UUID topicId, int partition, UUID directoryId, long nonce, long baseOffset) {
 
     /// Whether both are of the same place, whatever their lives.
-    public boolean isSamePlace(SegmentIdentity other) {
+    public boolean isSameLocation(SegmentIdentity other) {
         return topicId.equals(other.topicId)
                 && partition == other.partition
                 && directoryId.equals(other.directoryId)

@@ -16,13 +16,13 @@ public final class SegmentIndex {
     /// @param offset base offset of the batch that begins at `position`; all before are below it
     /// @param position in the segment, in bytes
     /// @param maxTimestampMs largest timestamp of the batches before `position`; -1 for none
-    /// @param chain [BatchChain] value of the batches before `position`
+    /// @param chain [ChainedChecksum] value of the batches before `position`
     public record Entry(long offset, int position, long maxTimestampMs, int chain) {}
 
     private static final long NO_TIMESTAMP = -1;
 
     private final int intervalBytes;
-    private final BatchChain batchChain = new BatchChain();
+    private final ChainedChecksum chainedChecksum = new ChainedChecksum();
     private volatile View view;
     private int chain;
     private long maxTimestampMs = NO_TIMESTAMP;
@@ -31,7 +31,7 @@ public final class SegmentIndex {
     /// @param intervalBytes bytes of batches between two entries
     public SegmentIndex(long baseOffset, int intervalBytes) {
         this.intervalBytes = intervalBytes;
-        this.view = View.beginning(baseOffset);
+        this.view = View.initial(baseOffset);
     }
 
     /// Takes a batch that lies at this position, behind all taken before.
@@ -40,7 +40,7 @@ public final class SegmentIndex {
         if (position - current.last().position() >= intervalBytes) {
             view = current.with(new Entry(batch.baseOffset(), position, maxTimestampMs, chain));
         }
-        chain = batchChain.next(chain, batch);
+        chain = chainedChecksum.next(chain, batch);
         maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestampMs());
     }
 
@@ -50,10 +50,10 @@ public final class SegmentIndex {
     }
 
     /// Forgets what lies at and above a cut.
-    public void truncateTo(Entry cut) {
-        view = view.upTo(cut.position());
-        chain = cut.chain();
-        maxTimestampMs = cut.maxTimestampMs();
+    public void truncateTo(Entry end) {
+        view = view.truncatedTo(end.position());
+        chain = end.chain();
+        maxTimestampMs = end.maxTimestampMs();
     }
 
     /// Takes an entry that was stored.
@@ -101,7 +101,7 @@ public final class SegmentIndex {
             this.count = count;
         }
 
-        private static View beginning(long baseOffset) {
+        private static View initial(long baseOffset) {
             return new View(new Entry[] {new Entry(baseOffset, 0, NO_TIMESTAMP, 0)}, 1);
         }
 
@@ -119,12 +119,12 @@ public final class SegmentIndex {
             return new View(grown, count + 1);
         }
 
-        private View upTo(int position) {
-            var kept = count;
-            while (kept > 1 && entries[kept - 1].position() > position) {
-                kept--;
+        private View truncatedTo(int position) {
+            var retained = count;
+            while (retained > 1 && entries[retained - 1].position() > position) {
+                retained--;
             }
-            return new View(Arrays.copyOf(entries, kept), kept);
+            return new View(Arrays.copyOf(entries, retained), retained);
         }
 
         /// Number of entries, the beginning included.
@@ -177,7 +177,7 @@ public final class SegmentIndex {
         }
 
         /// The entry before [#floor], or the beginning.
-        public Entry floorButOne(long offset, long position) {
+        public Entry entryBeforeFloor(long offset, long position) {
             return entries[Math.max(0, floorIndex(offset, position) - 1)];
         }
 

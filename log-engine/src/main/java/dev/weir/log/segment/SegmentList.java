@@ -10,7 +10,7 @@ import java.util.Optional;
 /// truncation, a reset, a removal, a compaction.
 ///
 /// @param all rising base offsets
-public record SegmentList(List<Segment> all) {
+public record SegmentList(List<LogSegment> all) {
 
     /// Takes a copy.
     public SegmentList {
@@ -21,30 +21,30 @@ public record SegmentList(List<Segment> all) {
         return new SegmentList(List.of());
     }
 
-    public Optional<Segment> last() {
+    public Optional<LogSegment> last() {
         return all.isEmpty() ? Optional.empty() : Optional.of(all.getLast());
     }
 
-    public SegmentList with(Segment segment) {
+    public SegmentList with(LogSegment segment) {
         var next = new ArrayList<>(all);
         next.add(segment);
         return new SegmentList(next);
     }
 
     /// @throws IllegalStateException unless these follow each other here
-    public void requireAll(List<Segment> some) {
-        if (Collections.indexOfSubList(all, some) < 0) {
-            throw new IllegalStateException(some + " are not of the log");
+    public void requireAll(List<LogSegment> expected) {
+        if (Collections.indexOfSubList(all, expected) < 0) {
+            throw new IllegalStateException(expected + " are not of the log");
         }
     }
 
     /// With one segment where others were that follow each other.
-    public SegmentList replaced(List<Segment> others, Segment one) {
-        requireAll(others);
+    public SegmentList replaced(List<LogSegment> oldSegments, LogSegment replacement) {
+        requireAll(oldSegments);
         var next = new ArrayList<>(all);
-        var from = next.indexOf(others.getFirst());
-        next.subList(from, from + others.size()).clear();
-        next.add(from, one);
+        var from = next.indexOf(oldSegments.getFirst());
+        next.subList(from, from + oldSegments.size()).clear();
+        next.add(from, replacement);
         return new SegmentList(next);
     }
 
@@ -72,7 +72,7 @@ public record SegmentList(List<Segment> all) {
     }
 
     /// The segments that a flush has to do with. Only the newest can be dirty: a flush takes all.
-    public List<Segment> dirty() {
+    public List<LogSegment> dirty() {
         var from = all.size();
         while (from > 0 && all.get(from - 1).isDirty()) {
             from--;

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// others did.
 final class SegmentMapping {
 
-    private final Segment segment;
+    private final LogSegment segment;
     private final SegmentContext context;
     private final AtomicInteger regionsAboveEnd = new AtomicInteger();
     private volatile @Nullable MappedRegion region;
@@ -27,9 +27,9 @@ final class SegmentMapping {
     private volatile boolean isRead;
     // Since the last look for unused ones.
     private volatile boolean isUsed;
-    private boolean left; // guarded by this
+    private boolean retired; // guarded by this
 
-    SegmentMapping(Segment segment, SegmentContext context) {
+    SegmentMapping(LogSegment segment, SegmentContext context) {
         this.segment = segment;
         this.context = context;
     }
@@ -45,7 +45,7 @@ final class SegmentMapping {
             isRead = true;
             var mapped = region;
             if (mapped == null || mapped.sizeBytes() < segment.sizeBytes()) {
-                segment.mapLater();
+                segment.scheduleMapping();
             }
         }
         for (var current = region; current != null; current = region) {
@@ -68,33 +68,33 @@ final class SegmentMapping {
             isUsed = false;
         } else {
             drop();
-            context.maps().forget(segment);
+            context.mmapBudget().untrack(segment);
         }
     }
 
     /// The segment is no longer the log's: it is not mapped any more.
-    void leave() {
+    void retire() {
         synchronized (this) {
-            left = true;
+            retired = true;
             replace(null);
         }
-        context.maps().forget(segment);
+        context.mmapBudget().untrack(segment);
     }
 
-    private void forgetIfLeft() {
-        boolean gone;
+    private void untrackIfRetired() {
+        boolean isRetired;
         synchronized (this) {
-            gone = left;
+            isRetired = retired;
         }
-        if (gone) {
-            context.maps().forget(segment);
+        if (isRetired) {
+            context.mmapBudget().untrack(segment);
         }
     }
 
     private void replace(@Nullable MappedRegion next) {
         var before = region;
         region = next;
-        context.maps().changed(this, next != null);
+        context.mmapBudget().onMappingChanged(this, next != null);
         if (before != null) {
             before.release();
         }
@@ -109,8 +109,8 @@ final class SegmentMapping {
             var sealedBytes = map();
             // Not under this monitor: it may take another segment's mapping away.
             if (sealedBytes > 0) {
-                context.maps().keepSealed(segment, sealedBytes);
-                forgetIfLeft();
+                context.mmapBudget().trackSealed(segment, sealedBytes);
+                untrackIfRetired();
             }
         } catch (LogException _) {
             // Without a mapping it is read through the channel.
@@ -127,42 +127,42 @@ final class SegmentMapping {
 
     /// @return bytes mapped of a sealed segment; 0 if none were
     private synchronized int map() {
-        if (left) {
+        if (retired) {
             return 0;
         }
-        var whole = segment.isSealed();
+        var isSealed = segment.isSealed();
         var bytes =
-                whole
+                isSealed
                         ? segment.sizeBytes()
                         : (int) Math.min(Integer.MAX_VALUE, segment.file().sizeBytes());
         var current = region;
         var isMapped = current != null && current.sizeBytes() == bytes;
-        if (isMapped || !(whole || isRead)) {
+        if (isMapped || !(isSealed || isRead)) {
             return 0;
         }
         isRead = false;
         var next =
-                context.maps()
+                context.mmapBudget()
                         .tryMap(
                                 segment.file(),
                                 bytes,
                                 () -> {
-                                    if (!whole && regionsAboveEnd.decrementAndGet() == 0) {
+                                    if (!isSealed && regionsAboveEnd.decrementAndGet() == 0) {
                                         trim();
                                     }
                                 });
-        if (!whole && next.isPresent()) {
+        if (!isSealed && next.isPresent()) {
             regionsAboveEnd.incrementAndGet();
         }
         replace(next.orElse(null));
-        return whole && next.isPresent() ? bytes : 0;
+        return isSealed && next.isPresent() ? bytes : 0;
     }
 
     /// Trims what was never written, once no mapping reaches there. For the background.
     void trim() {
         if (segment.tryRetain()) {
             try {
-                trimHeld();
+                trimRetained();
             } finally {
                 segment.release();
             }
@@ -170,7 +170,7 @@ final class SegmentMapping {
     }
 
     /// Trims; whoever calls keeps the file open meanwhile.
-    synchronized void trimHeld() {
+    synchronized void trimRetained() {
         if (!segment.isSealed() || regionsAboveEnd.get() > 0) {
             return;
         }

@@ -4,7 +4,7 @@ package dev.weir.log.segment;
 import dev.weir.log.LogException;
 import dev.weir.log.LogSlice;
 import dev.weir.log.TimestampedOffset;
-import dev.weir.record.BatchCheck;
+import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
 
@@ -28,7 +28,7 @@ import java.util.function.Consumer;
 public final class SegmentReader {
 
     /// From this size on an answer is copied.
-    static final int COPIED_BYTES_MIN = 64 * 1024;
+    static final int MIN_COPY_BYTES = 64 * 1024;
 
     private SegmentReader() {}
 
@@ -40,8 +40,8 @@ public final class SegmentReader {
     public record Request(long offset, int maxBytes, long endOffsetLimit) {}
 
     /// A slice without batches.
-    public static LogSlice nothing(long offset) {
-        return BufferSlice.empty(offset);
+    public static LogSlice emptySlice(long offset) {
+        return BufferLogSlice.empty(offset);
     }
 
     private record Extent(int position, int bytes, long baseOffset, long nextOffset) {}
@@ -52,32 +52,32 @@ public final class SegmentReader {
     /// @return empty if nothing is mapped there. A slice without bytes if nothing lies between
     ///   offset and limit
     public static Optional<LogSlice> readRecent(
-            SegmentContext context, Segment segment, Request request) {
-        if (segment.isDamaged()) {
+            SegmentContext context, LogSegment segment, Request request) {
+        if (segment.isCorrupt()) {
             // Touching an unreadable page of a mapping raises SIGBUS.
             return Optional.empty();
         }
         var end = segment.sizeBytes();
-        var held = segment.mapping().retain();
-        if (held.isEmpty()) {
+        var retained = segment.mapping().retain();
+        if (retained.isEmpty()) {
             return Optional.empty();
         }
-        var region = held.get();
+        var region = retained.get();
         var keep = false;
         try {
-            var still = stillAt(segment, request.offset());
-            if (still != null) {
+            var settled = settledIndexAt(segment, request.offset());
+            if (settled != null) {
                 return Optional.of(
-                        region.sizeBytes() < still.end().position()
+                        region.sizeBytes() < settled.end().position()
                                 ? readChannel(context, segment, request)
-                                : readStill(
+                                : readSettled(
                                         context,
                                         segment,
                                         request,
-                                        BatchHeaders.mapped(segment.path(), region),
-                                        context.buffers().hasRoom() ? null : region));
+                                        BatchHeaderReader.mapped(segment.path(), region),
+                                        context.buffers().hasCapacity() ? null : region));
             }
-            if (isLarge(segment, end, request) && context.buffers().hasRoom()) {
+            if (isLarge(segment, end, request) && context.buffers().hasCapacity()) {
                 return Optional.of(readChannel(context, segment, request));
             }
             // A head may outgrow its mapping: then only what an index entry bounds is whole
@@ -90,14 +90,14 @@ public final class SegmentReader {
                 return Optional.empty();
             }
             var mappedEnd = mapped == null ? end : mapped.position();
-            var headers = BatchHeaders.mapped(segment.path(), region);
-            var extent = find(headers, segment, mappedEnd, request);
+            var headers = BatchHeaderReader.mapped(segment.path(), region);
+            var extent = findExtent(headers, segment, mappedEnd, request);
             if (extent.bytes() == 0) {
-                return Optional.of(BufferSlice.empty(request.offset()));
+                return Optional.of(BufferLogSlice.empty(request.offset()));
             }
             keep = true;
             return Optional.of(
-                    new BufferSlice(
+                    new BufferLogSlice(
                             region.slice(extent.position(), extent.bytes()),
                             0,
                             extent.baseOffset(),
@@ -105,7 +105,7 @@ public final class SegmentReader {
                             region::release));
         } catch (InternalError _) {
             // Java reports SIGBUS this way. A read through the channel finds out what is corrupt.
-            segment.noteDamage();
+            segment.markCorrupt();
             return Optional.empty();
         } finally {
             if (!keep) {
@@ -114,137 +114,141 @@ public final class SegmentReader {
         }
     }
 
-    private static boolean isLarge(Segment segment, int end, Request request) {
-        return request.maxBytes() >= COPIED_BYTES_MIN
+    private static boolean isLarge(LogSegment segment, int end, Request request) {
+        return request.maxBytes() >= MIN_COPY_BYTES
                 && end - segment.index().view().floorOffset(request.offset()).position()
-                        >= COPIED_BYTES_MIN;
+                        >= MIN_COPY_BYTES;
     }
 
     /// Reads through the channel. Waits for the disk.
     ///
     /// @return a slice without bytes if nothing lies between offset and limit
     /// @throws LogException.CorruptLogException if the first stored batch is damaged
-    public static LogSlice readChannel(SegmentContext context, Segment segment, Request request) {
-        if (stillAt(segment, request.offset()) != null) {
+    public static LogSlice readChannel(
+            SegmentContext context, LogSegment segment, Request request) {
+        if (settledIndexAt(segment, request.offset()) != null) {
             try (var headers =
-                    BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
-                return readStill(context, segment, request, headers, null);
+                    BatchHeaderReader.channel(segment.path(), segment.file(), context.buffers())) {
+                return readSettled(context, segment, request, headers, null);
             }
         }
         var end = segment.sizeBytes();
         var file = segment.file();
         Extent extent;
-        try (var headers = BatchHeaders.channel(segment.path(), file, context.buffers())) {
-            extent = find(headers, segment, end, request);
+        try (var headers = BatchHeaderReader.channel(segment.path(), file, context.buffers())) {
+            extent = findExtent(headers, segment, end, request);
         }
         if (extent.bytes() == 0) {
-            return BufferSlice.empty(request.offset());
+            return BufferLogSlice.empty(request.offset());
         }
-        var buffer = context.buffers().take(extent.bytes());
+        var buffer = context.buffers().acquire(extent.bytes());
         var keep = false;
         try {
             buffer.limit(extent.bytes());
             file.read(extent.position(), buffer);
-            var sound = sound(segment, extent, buffer.flip());
-            buffer.limit(sound.bytes());
+            var valid = validPrefix(segment, extent, buffer.flip());
+            buffer.limit(valid.bytes());
             keep = true;
-            return new BufferSlice(
+            return new BufferLogSlice(
                     buffer.slice().asReadOnlyBuffer(),
                     buffer.capacity(),
-                    sound.baseOffset(),
-                    sound.nextOffset(),
-                    () -> context.buffers().give(buffer));
+                    valid.baseOffset(),
+                    valid.nextOffset(),
+                    () -> context.buffers().release(buffer));
         } finally {
             if (!keep) {
-                context.buffers().give(buffer);
+                context.buffers().release(buffer);
             }
         }
     }
 
     /// @return what was not written just now, if the offset is in it
-    private static Segment.@Nullable Written stillAt(Segment segment, long offset) {
-        var still = segment.still();
-        return still != null && (segment.isSealed() || offset < still.end().offset())
-                ? still
+    private static LogSegment.@Nullable IndexSnapshot settledIndexAt(
+            LogSegment segment, long offset) {
+        var settled = segment.settledIndex();
+        return settled != null && (segment.isSealed() || offset < settled.end().offset())
+                ? settled
                 : null;
     }
 
     /// Reads what was written once and lies still since. A little more is read than is asked for,
     /// so that all of it can be compared with the index.
     ///
-    /// @param lent holds what is given out, in place of a copy; `null`: a copy is given
-    private static LogSlice readStill(
+    /// @param mapping holds what is given out, in place of a copy; `null`: a copy is given
+    private static LogSlice readSettled(
             SegmentContext context,
-            Segment segment,
+            LogSegment segment,
             Request request,
-            BatchHeaders headers,
-            @Nullable MappedRegion lent) {
-        var written = Objects.requireNonNull(segment.still());
-        var end = written.end().position();
+            BatchHeaderReader headers,
+            @Nullable MappedRegion mapping) {
+        var snapshot = Objects.requireNonNull(segment.settledIndex());
+        var end = snapshot.end().position();
         if (end == 0) {
-            return BufferSlice.empty(request.offset());
+            return BufferLogSlice.empty(request.offset());
         }
-        var extent = find(headers, segment, end, request);
-        var walkedFrom = written.entries().floorOffset(request.offset()).position();
+        var extent = findExtent(headers, segment, end, request);
+        var walkedFrom = snapshot.entries().floorOffset(request.offset()).position();
         var readTo = Math.max(walkedFrom + 1, extent.position() + extent.bytes());
-        var part = SegmentPart.covering(written, walkedFrom, readTo);
-        var buffer = context.buffers().take(part.sizeBytes());
+        var range = SegmentRange.covering(snapshot, walkedFrom, readTo);
+        var buffer = context.buffers().acquire(range.sizeBytes());
         var keep = false;
         try {
-            buffer.limit(part.sizeBytes());
-            segment.file().read(part.from().position(), buffer);
+            buffer.limit(range.sizeBytes());
+            segment.file().read(range.from().position(), buffer);
             buffer.flip();
-            var sound = extent;
-            if (!part.isAsWritten(buffer)) {
-                if (!written.equals(segment.still())) {
+            var valid = extent;
+            if (!range.isIntact(buffer)) {
+                if (!snapshot.equals(segment.settledIndex())) {
                     // It was cut meanwhile, and trimmed.
-                    return readStill(context, segment, request, headers, lent);
+                    return readSettled(context, segment, request, headers, mapping);
                 }
-                segment.noteDamage();
-                sound = soundOf(segment, written, part, extent, buffer);
+                segment.markCorrupt();
+                valid = verifiedPrefix(segment, snapshot, range, extent, buffer);
             }
-            if (sound.bytes() == 0) {
-                return BufferSlice.empty(request.offset());
+            if (valid.bytes() == 0) {
+                return BufferLogSlice.empty(request.offset());
             }
-            if (lent != null && lent.tryRetain()) {
-                return new BufferSlice(
-                        lent.slice(sound.position(), sound.bytes()),
+            if (mapping != null && mapping.tryRetain()) {
+                return new BufferLogSlice(
+                        mapping.slice(valid.position(), valid.bytes()),
                         0,
-                        sound.baseOffset(),
-                        sound.nextOffset(),
-                        lent::release);
+                        valid.baseOffset(),
+                        valid.nextOffset(),
+                        mapping::release);
             }
             keep = true;
-            return new BufferSlice(
-                    buffer.slice(sound.position() - part.from().position(), sound.bytes())
+            return new BufferLogSlice(
+                    buffer.slice(valid.position() - range.from().position(), valid.bytes())
                             .asReadOnlyBuffer(),
                     buffer.capacity(),
-                    sound.baseOffset(),
-                    sound.nextOffset(),
-                    () -> context.buffers().give(buffer));
+                    valid.baseOffset(),
+                    valid.nextOffset(),
+                    () -> context.buffers().release(buffer));
         } finally {
             if (!keep) {
-                context.buffers().give(buffer);
+                context.buffers().release(buffer);
             }
         }
     }
 
     /// What can be given out of a part that is not as it was written: the batches before the first
     /// of which nobody can say that it is.
-    private static Extent soundOf(
-            Segment segment,
-            Segment.Written written,
-            SegmentPart part,
+    private static Extent verifiedPrefix(
+            LogSegment segment,
+            LogSegment.IndexSnapshot snapshot,
+            SegmentRange range,
             Extent extent,
             ByteBuffer bytes) {
-        var from = part.from().position();
-        var provenTo =
-                Math.min(headersProvenTo(written, part, bytes), extent.position() + extent.bytes());
+        var from = range.from().position();
+        var verifiedEnd =
+                Math.min(
+                        verifiedHeadersEnd(snapshot, range, bytes),
+                        extent.position() + extent.bytes());
         var nextOffset = extent.baseOffset();
         var end = extent.position();
-        while (end < provenTo
-                && BatchValidator.checkStored(bytes, end - from, provenTo - end)
-                        instanceof BatchCheck.Valid(var batch)) {
+        while (end < verifiedEnd
+                && BatchValidator.checkStored(bytes, end - from, verifiedEnd - end)
+                        instanceof BatchValidationResult.Valid(var batch)) {
             end += batch.sizeBytes();
             nextOffset = batch.nextOffset();
         }
@@ -257,13 +261,13 @@ public final class SegmentReader {
     }
 
     /// @return position in the segment
-    private static int headersProvenTo(
-            Segment.Written written, SegmentPart part, ByteBuffer bytes) {
-        var from = part.from().position();
+    private static int verifiedHeadersEnd(
+            LogSegment.IndexSnapshot snapshot, SegmentRange range, ByteBuffer bytes) {
+        var from = range.from().position();
         var at = from;
-        while (at < part.to().position()) {
-            var one = SegmentPart.covering(written, at, at + 1);
-            if (!one.hasHeadersAsWritten(bytes.slice(at - from, one.sizeBytes()))) {
+        while (at < range.to().position()) {
+            var one = SegmentRange.covering(snapshot, at, at + 1);
+            if (!one.hasIntactHeaders(bytes.slice(at - from, one.sizeBytes()))) {
                 return at;
             }
             at = one.to().position();
@@ -273,11 +277,11 @@ public final class SegmentReader {
 
     /// The batches before the first damaged one: a reader gets those, and then an error that names
     /// the batch at fault.
-    private static Extent sound(Segment segment, Extent extent, ByteBuffer bytes) {
+    private static Extent validPrefix(LogSegment segment, Extent extent, ByteBuffer bytes) {
         var nextOffset = extent.baseOffset();
         for (var at = 0; at < extent.bytes(); ) {
             var result = BatchValidator.checkStored(bytes, at, extent.bytes() - at);
-            if (result instanceof BatchCheck.Valid(var batch)) {
+            if (result instanceof BatchValidationResult.Valid(var batch)) {
                 at += batch.sizeBytes();
                 nextOffset = batch.nextOffset();
             } else if (at > 0) {
@@ -290,8 +294,8 @@ public final class SegmentReader {
         return extent;
     }
 
-    private static String describe(BatchCheck result) {
-        return result instanceof BatchCheck.Malformed(var field, var reason)
+    private static String describe(BatchValidationResult result) {
+        return result instanceof BatchValidationResult.Malformed(var field, var reason)
                 ? (reason.startsWith(field) ? reason : field + ": " + reason)
                 : result.toString();
     }
@@ -303,12 +307,12 @@ public final class SegmentReader {
     /// @param offset in the batch
     /// @return first offset of the next batch, or, if this one's size is damaged too, of the next
     ///   one that the index knows; the segment's end if there is none
-    public static long offsetAfterBatch(SegmentContext context, Segment segment, long offset) {
+    public static long offsetAfterBatch(SegmentContext context, LogSegment segment, long offset) {
         var end = segment.sizeBytes();
         var index = segment.index().view();
         var position = index.floorOffset(offset).position();
         try (var headers =
-                BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
+                BatchHeaderReader.channel(segment.path(), segment.file(), context.buffers())) {
             position += headers.at(position, end).sizeBytes();
             while (position < end) {
                 var batch = headers.at(position, end);
@@ -331,7 +335,8 @@ public final class SegmentReader {
         return segment.endOffset();
     }
 
-    private static Extent find(BatchHeaders headers, Segment segment, int end, Request request) {
+    private static Extent findExtent(
+            BatchHeaderReader headers, LogSegment segment, int end, Request request) {
         var index = segment.index().view();
         var start = index.floorOffset(request.offset()).position();
         RecordBatch batch = null;
@@ -352,7 +357,7 @@ public final class SegmentReader {
         var lastPosition = Math.min(end, start + (long) request.maxBytes());
         // Whole index intervals need not be walked, but for the last: only a batch says where it
         // ends, and in a compacted log that is not where the next one begins.
-        var entry = index.floorButOne(request.endOffsetLimit(), lastPosition);
+        var entry = index.entryBeforeFloor(request.endOffsetLimit(), lastPosition);
         if (entry.position() > position) {
             position = entry.position();
             nextOffset = entry.offset();
@@ -375,7 +380,7 @@ public final class SegmentReader {
     /// @param endOffsetLimit exclusive; batches above it are not looked at
     public static Optional<TimestampedOffset> findTimestamp(
             SegmentContext context,
-            Segment segment,
+            LogSegment segment,
             long timestampMs,
             long fromOffset,
             long endOffsetLimit) {
@@ -386,7 +391,7 @@ public final class SegmentReader {
                         index.floorTimestamp(timestampMs).position(),
                         index.floorOffset(fromOffset).position());
         try (var headers =
-                BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
+                BatchHeaderReader.channel(segment.path(), segment.file(), context.buffers())) {
             while (position < end) {
                 var batch = headers.at(position, end);
                 if (batch.nextOffset() > endOffsetLimit) {
@@ -405,20 +410,22 @@ public final class SegmentReader {
         return Optional.empty();
     }
 
-    /// Returns whether the batch headers that [#findCut] reads for `offset` match the checksums in
-    /// the index. Batches that were written since the last checkpoint are trusted. Blocks on I/O.
-    public static boolean hasIntactHeadersAt(SegmentContext context, Segment segment, long offset) {
+    /// Returns whether the batch headers that [#findTruncationPoint] reads for `offset` match the
+    /// checksums in the index. Batches that were written since the last checkpoint are trusted.
+    /// Blocks on I/O.
+    public static boolean hasIntactHeadersAt(
+            SegmentContext context, LogSegment segment, long offset) {
         int position = segment.index().view().floorOffset(offset).position();
-        var part = SegmentPart.covering(segment, position, position + 1).orElse(null);
-        if (part == null) {
+        var range = SegmentRange.covering(segment, position, position + 1).orElse(null);
+        if (range == null) {
             return true;
         }
-        var buffer = context.buffers().take(part.sizeBytes());
+        var buffer = context.buffers().acquire(range.sizeBytes());
         try {
-            segment.file().read(part.from().position(), buffer.limit(part.sizeBytes()));
-            return part.hasHeadersAsWritten(buffer.flip());
+            segment.file().read(range.from().position(), buffer.limit(range.sizeBytes()));
+            return range.hasIntactHeaders(buffer.flip());
         } finally {
-            context.buffers().give(buffer);
+            context.buffers().release(buffer);
         }
     }
 
@@ -427,20 +434,21 @@ public final class SegmentReader {
     ///
     /// @return an entry whose offset is at most the one asked for: below it where that lies inside
     ///   a batch
-    public static SegmentIndex.Entry findCut(SegmentContext context, Segment segment, long offset) {
+    public static SegmentIndex.Entry findTruncationPoint(
+            SegmentContext context, LogSegment segment, long offset) {
         var end = segment.sizeBytes();
         var from = segment.index().view().floorOffset(offset);
         var chain = from.chain();
         var maxTimestampMs = from.maxTimestampMs();
         var position = from.position();
-        var batchChain = new BatchChain();
+        var checksum = new ChainedChecksum();
         try (var headers =
-                BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
+                BatchHeaderReader.channel(segment.path(), segment.file(), context.buffers())) {
             while (position < end) {
                 var batch = headers.framedAt(position, end);
                 long baseOffset = batch.baseOffset();
                 long nextOffset = batch.nextOffset();
-                int chainAfter = batchChain.next(chain, batch);
+                int chainAfter = checksum.next(chain, batch);
                 long batchTimestampMs = batch.maxTimestampMs();
                 int following = position + batch.sizeBytes();
                 if (baseOffset < offset && nextOffset > offset) {
@@ -453,8 +461,9 @@ public final class SegmentReader {
                 }
                 if (baseOffset >= offset || nextOffset > offset) {
                     // An empty rest would end in a hole that a compaction left.
-                    var cut = position == 0 ? segment.baseOffset() : Math.min(offset, baseOffset);
-                    return new SegmentIndex.Entry(cut, position, maxTimestampMs, chain);
+                    var endOffset =
+                            position == 0 ? segment.baseOffset() : Math.min(offset, baseOffset);
+                    return new SegmentIndex.Entry(endOffset, position, maxTimestampMs, chain);
                 }
                 chain = chainAfter;
                 maxTimestampMs = Math.max(maxTimestampMs, batchTimestampMs);
@@ -471,14 +480,14 @@ public final class SegmentReader {
     /// @param endOffset stops before the first batch that reaches above it
     public static void forEachHeader(
             SegmentContext context,
-            Segment segment,
+            LogSegment segment,
             long fromOffset,
             long endOffset,
             Consumer<RecordBatch> visitor) {
         var end = segment.sizeBytes();
         var position = segment.index().view().floorOffset(fromOffset).position();
         try (var headers =
-                BatchHeaders.channel(segment.path(), segment.file(), context.buffers())) {
+                BatchHeaderReader.channel(segment.path(), segment.file(), context.buffers())) {
             while (position < end) {
                 var batch = headers.framedAt(position, end);
                 if (batch.recordCount() - 1L != batch.lastOffsetDelta()
@@ -496,7 +505,7 @@ public final class SegmentReader {
                                             && batch.recordCount() - 1L < batch.lastOffsetDelta()
                                             && batch.lastOffsetDelta() >= 0);
                     if (!hasPlausibleOffsets) {
-                        segment.noteDamage();
+                        segment.markCorrupt();
                         position = following;
                         continue;
                     }

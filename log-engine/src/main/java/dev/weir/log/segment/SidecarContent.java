@@ -33,7 +33,7 @@ import java.util.zip.CRC32C;
 /// | 4 | 8 | offset | entry: base offset of the batch at `position`; else: end offset, exclusive |
 /// | 12 | 4 | position | entry: where the batch begins; else: length of the valid batches |
 /// | 16 | 8 | largest timestamp | of the batches before `position`; -1 for none |
-/// | 24 | 4 | chain | [BatchChain] of the batches before `position` |
+/// | 24 | 4 | chain | [ChainedChecksum] of the batches before `position` |
 /// | 28 | 4 | CRC | CRC-32C of the nonce and bytes 0 to 28 |
 ///
 /// The last `sealed` or `cut` record ends the segment: batches at or above it are not part of it,
@@ -44,28 +44,28 @@ import java.util.zip.CRC32C;
 /// @param end what the last `sealed` or `cut` record says; null for a head
 /// @param isSealed whether a `sealed` record is there: it is written once all batches of the
 ///   segment are on stable storage
-/// @param isWhole whether all bytes were understood
+/// @param isIntact whether all bytes were understood
 public record SidecarContent(
         SegmentIdentity identity,
         List<Entry> entries,
         @Nullable Entry end,
         boolean isSealed,
-        boolean isWhole) {
+        boolean isIntact) {
 
     public static final int HEADER_BYTES = 64;
     public static final int RECORD_BYTES = 32;
 
     static final int ENTRY = 1;
     static final int SEALED = 2;
-    static final int CUT = 3;
+    static final int TRUNCATED = 3;
 
     /// Largest sidecar read; bounds what a file's size may ask for.
-    static final int SIZE_MAX = 256 << 20;
+    static final int MAX_SIZE_BYTES = 256 << 20;
 
     private static final int MAGIC = 0x57534944;
     private static final int VERSION = 1;
-    private static final int HEADER_CRC_AT = HEADER_BYTES - Integer.BYTES;
-    private static final int RECORD_CRC_AT = RECORD_BYTES - Integer.BYTES;
+    private static final int HEADER_CRC_OFFSET = HEADER_BYTES - Integer.BYTES;
+    private static final int RECORD_CRC_OFFSET = RECORD_BYTES - Integer.BYTES;
 
     /// Takes a copy.
     public SidecarContent {
@@ -98,7 +98,7 @@ public record SidecarContent(
         if (bytes.limit() < HEADER_BYTES
                 || bytes.getInt(0) != MAGIC
                 || bytes.getInt(4) != VERSION
-                || bytes.getInt(HEADER_CRC_AT) != headerCrc(bytes)) {
+                || bytes.getInt(HEADER_CRC_OFFSET) != headerCrc(bytes)) {
             return Optional.empty();
         }
         var identity =
@@ -115,7 +115,7 @@ public record SidecarContent(
         while (at <= bytes.limit() - RECORD_BYTES) {
             var kind = bytes.getInt(at);
             var entry = entryAt(bytes, at);
-            if (bytes.getInt(at + RECORD_CRC_AT) != recordCrc(bytes, at, identity.nonce())
+            if (bytes.getInt(at + RECORD_CRC_OFFSET) != recordCrc(bytes, at, identity.nonce())
                     || !follows(kind, entry, entries, end)) {
                 break;
             }
@@ -145,7 +145,7 @@ public record SidecarContent(
                     end == null
                             && (entries.isEmpty()
                                     || entry.position() > entries.getLast().position());
-            case SEALED, CUT -> end == null || entry.position() <= end.position();
+            case SEALED, TRUNCATED -> end == null || entry.position() <= end.position();
             default -> false;
         };
     }
@@ -160,14 +160,14 @@ public record SidecarContent(
 
     private static int headerCrc(ByteBuffer bytes) {
         var crc = new CRC32C();
-        crc.update(bytes.slice(0, HEADER_CRC_AT));
+        crc.update(bytes.slice(0, HEADER_CRC_OFFSET));
         return (int) crc.getValue();
     }
 
     private static int recordCrc(ByteBuffer bytes, int at, long nonce) {
         var crc = new CRC32C();
         crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, nonce));
-        crc.update(bytes.slice(at, RECORD_CRC_AT));
+        crc.update(bytes.slice(at, RECORD_CRC_OFFSET));
         return (int) crc.getValue();
     }
 }

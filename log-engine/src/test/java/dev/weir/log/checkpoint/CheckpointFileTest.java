@@ -23,15 +23,15 @@ class CheckpointFileTest {
     private final SimulatedDisk disk = new SimulatedDisk();
 
     @BeforeEach
-    void makeHome() {
+    void createDirectory() {
         disk.createDirectories(HOME);
         disk.syncDirectory(Path.of("/"));
     }
 
     @Test
-    void readsBackWhatItWroteLast() {
+    void readsLastWrittenContent() {
         var file = file(disk, 1);
-        assertThat(file.read()).isEqualTo(new CheckpointFile.Content.Missing());
+        assertThat(file.read()).isEqualTo(new CheckpointFile.ReadOutcome.Missing());
         file.write(bytes("one"));
         file.write(bytes("two"));
 
@@ -40,7 +40,7 @@ class CheckpointFileTest {
     }
 
     @Test
-    void isOldOrNewAfterACrashAtAnyOperationAndNewOnceWriteReturned() {
+    void writeIsAtomicAndDurable() {
         file(disk, 1).write(bytes("old".repeat(700)));
         var seen = new HashSet<String>();
         var last = new String[1];
@@ -59,9 +59,9 @@ class CheckpointFileTest {
     }
 
     @Test
-    void isWrittenOverWhatACrashLeftBehind() {
-        try (var rubbish = disk.create(HOME.resolve("f" + CheckpointFile.TMP_SUFFIX))) {
-            rubbish.write(0, ByteBuffer.allocate(5000));
+    void overwritesLeftoverTemporaryFile() {
+        try (var leftover = disk.create(HOME.resolve("f" + CheckpointFile.TMP_SUFFIX))) {
+            leftover.write(0, ByteBuffer.allocate(5000));
         }
         file(disk, 1).write(bytes("x"));
 
@@ -69,36 +69,36 @@ class CheckpointFileTest {
     }
 
     @Test
-    void findsEveryChangedOrMissingByte() {
+    void detectsEveryCorruptByte() {
         var file = file(disk, 1);
         file.write(bytes("payload"));
-        var frame = Frame.encode("TEST", 1, bytes("payload"));
+        var frame = ChecksummedFrame.encode("TEST", 1, bytes("payload"));
         for (var at = 0; at < frame.length; at++) {
-            var damaged = frame.clone();
-            damaged[at] ^= 1;
-            overwrite(damaged);
+            var corrupt = frame.clone();
+            corrupt[at] ^= 1;
+            overwrite(corrupt);
             assertThat(file.read())
                     .as("byte %d", at)
-                    .isInstanceOf(CheckpointFile.Content.Corrupt.class);
+                    .isInstanceOf(CheckpointFile.ReadOutcome.Corrupt.class);
         }
     }
 
     @Test
-    void saysWhenANewerProgramWroteIt() {
+    void reportsNewerVersionAsCorrupt() {
         file(disk, 2).write(bytes("x"));
 
         assertThat(file(disk, 1).read())
                 .isInstanceOfSatisfying(
-                        CheckpointFile.Content.Corrupt.class,
+                        CheckpointFile.ReadOutcome.Corrupt.class,
                         corrupt -> assertThat(corrupt.reason()).contains("newer version"));
-        assertThat(file(disk, 3).read()).isInstanceOf(CheckpointFile.Content.Present.class);
+        assertThat(file(disk, 3).read()).isInstanceOf(CheckpointFile.ReadOutcome.Present.class);
     }
 
     @Test
-    void refusesAFileOfAnotherKind() {
+    void rejectsFileOfAnotherKind() {
         new CheckpointFile(disk, HOME, "f", "ELSE", 1).write(bytes("x"));
 
-        assertThat(file(disk, 1).read()).isInstanceOf(CheckpointFile.Content.Corrupt.class);
+        assertThat(file(disk, 1).read()).isInstanceOf(CheckpointFile.ReadOutcome.Corrupt.class);
     }
 
     @Test
@@ -109,7 +109,7 @@ class CheckpointFileTest {
         file.delete();
 
         assertThat(file(disk.crashed(CrashPolicy.none()), 1).read())
-                .isEqualTo(new CheckpointFile.Content.Missing());
+                .isEqualTo(new CheckpointFile.ReadOutcome.Missing());
     }
 
     private void overwrite(byte[] bytes) {
@@ -126,8 +126,8 @@ class CheckpointFileTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String text(CheckpointFile.Content content) {
-        return content instanceof CheckpointFile.Content.Present present
+    private static String text(CheckpointFile.ReadOutcome content) {
+        return content instanceof CheckpointFile.ReadOutcome.Present present
                 ? StandardCharsets.UTF_8.decode(present.payload()).toString()
                 : content.toString();
     }

@@ -27,14 +27,14 @@ class DiskContractTest {
     enum Kind {
         REAL,
         REAL_FAIL_STOP,
-        REAL_WITH_ROOM,
+        REAL_RESERVED_SPACE,
         SIMULATED,
         SIMULATED_FAIL_STOP,
         REAL_POOLED,
         SIMULATED_POOLED
     }
 
-    private static final Consumer<LogException.DiskFailedException> NOBODY = _ -> {};
+    private static final Consumer<LogException.DiskFailedException> IGNORE_FAILURE = _ -> {};
 
     @Parameter Kind kind;
 
@@ -44,14 +44,15 @@ class DiskContractTest {
     private Path home;
 
     @BeforeEach
-    void makeHome() {
+    void createDirectory() {
         disk =
                 switch (kind) {
                     case REAL -> new RealDisk();
-                    case REAL_FAIL_STOP -> new FailStopDisk(new RealDisk(), NOBODY);
-                    case REAL_WITH_ROOM -> new RoomDisk(new RealDisk(), 1, "");
+                    case REAL_FAIL_STOP -> new FailStopDisk(new RealDisk(), IGNORE_FAILURE);
+                    case REAL_RESERVED_SPACE -> new ReservedSpaceDisk(new RealDisk(), 1, "");
                     case SIMULATED -> new SimulatedDisk();
-                    case SIMULATED_FAIL_STOP -> new FailStopDisk(new SimulatedDisk(), NOBODY);
+                    case SIMULATED_FAIL_STOP ->
+                            new FailStopDisk(new SimulatedDisk(), IGNORE_FAILURE);
                     case REAL_POOLED -> new PooledDisk(new RealDisk(), 2);
                     case SIMULATED_POOLED -> new PooledDisk(new SimulatedDisk(), 2);
                 };
@@ -60,7 +61,7 @@ class DiskContractTest {
     }
 
     @Test
-    void readsBackWhatAGatheringWriteWrote() {
+    void readsBackGatheringWrite() {
         try (var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("abc"), bytes(""), bytes("defgh"));
             file.write(3, bytes("XY"));
@@ -71,7 +72,7 @@ class DiskContractTest {
     }
 
     @Test
-    void flushesEverythingAtOnce() {
+    void fileStaysUsableAfterVolumeFlush() {
         try (var volume = disk.volume(home).orElseThrow();
                 var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("abc"));
@@ -98,7 +99,7 @@ class DiskContractTest {
     }
 
     @Test
-    void readsFewerBytesAtTheEndAndNoneBehindIt() {
+    void readIsShortAtEndOfFile() {
         try (var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("abc"));
 
@@ -135,7 +136,7 @@ class DiskContractTest {
     }
 
     @Test
-    void refusesToAllocateAnywhereButAtTheEnd() {
+    void rejectsAllocationNotAtEndOfFile() {
         try (var file = disk.create(home.resolve("f"))) {
             file.allocate(0, 10);
 
@@ -149,7 +150,7 @@ class DiskContractTest {
     }
 
     @Test
-    void refusesAWriteThatWouldLeaveAGap() {
+    void rejectsWriteThatLeavesGap() {
         try (var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("ab"));
 
@@ -161,7 +162,7 @@ class DiskContractTest {
     }
 
     @Test
-    void whatWasTrimmedAwayIsZeroWhenTheFileGrowsAgain() {
+    void trimmedRangeReadsAsZerosAfterRegrowth() {
         try (var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("abcdef"));
             file.trimTo(2);
@@ -197,7 +198,7 @@ class DiskContractTest {
     }
 
     @Test
-    void refusesToMapNothingOrMoreThanTheFileHas() {
+    void rejectsEmptyOrOversizedMapping() {
         try (var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("abc"));
 
@@ -207,7 +208,7 @@ class DiskContractTest {
     }
 
     @Test
-    void aClosedFileRefusesEveryCall() {
+    void closedFileRejectsEveryCall() {
         var file = disk.create(home.resolve("f"));
         file.write(0, bytes("a"));
         file.close();
@@ -222,7 +223,7 @@ class DiskContractTest {
     }
 
     @Test
-    void createsOnlyWhatIsNotThere() {
+    void rejectsCreateOfExistingAndOpenOfMissingFile() {
         disk.create(home.resolve("f")).close();
 
         assertThatThrownBy(() -> disk.create(home.resolve("f")))
@@ -252,7 +253,7 @@ class DiskContractTest {
     }
 
     @Test
-    void renamesDirectoriesWithAllThatIsInThem() {
+    void renamesDirectoryWithContents() {
         disk.create(home.resolve("f")).close();
         var moved = temporary.resolve("a").resolve("c");
         disk.rename(home, moved);
@@ -262,7 +263,7 @@ class DiskContractTest {
     }
 
     @Test
-    void listsEntriesByNameAndKnowsDirectories() {
+    void listsEntriesSortedAndDetectsDirectories() {
         disk.create(home.resolve("b")).close();
         disk.create(home.resolve("a")).close();
         disk.createDirectories(home.resolve("c"));
@@ -305,7 +306,7 @@ class DiskContractTest {
     }
 
     @Test
-    void aDirectoryIsLockedByOne() {
+    void directoryLockIsExclusive() {
         var lock = disk.lock(home);
         assertThatThrownBy(() -> disk.lock(home))
                 .isInstanceOf(LogException.DirectoryLockedException.class)

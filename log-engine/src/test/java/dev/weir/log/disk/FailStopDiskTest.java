@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.LogException;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -21,16 +21,16 @@ class FailStopDiskTest {
     private static final Path HOME = Path.of("/log");
 
     private final SimulatedDisk simulated = new SimulatedDisk();
-    private final ArrayList<LogException.DiskFailedException> heard = new ArrayList<>();
-    private final FailStopDisk disk = new FailStopDisk(simulated, heard::add);
+    private final ArrayList<LogException.DiskFailedException> reportedFailures = new ArrayList<>();
+    private final FailStopDisk disk = new FailStopDisk(simulated, reportedFailures::add);
 
     @BeforeEach
-    void makeHome() {
+    void createDirectory() {
         disk.createDirectories(HOME);
     }
 
     @Test
-    void believesNoFlushAfterOneThatFailed() {
+    void failsAllFlushesAfterFirstFailure() {
         var file = disk.create(HOME.resolve("f"));
         var other = disk.create(HOME.resolve("g"));
         file.write(0, ByteBuffer.wrap(new byte[] {1}));
@@ -46,7 +46,7 @@ class FailStopDiskTest {
     }
 
     @Test
-    void takesNothingMoreButStillReads() {
+    void rejectsWritesButServesReadsAfterFailure() {
         var file = disk.create(HOME.resolve("f"));
         file.write(0, ByteBuffer.wrap(new byte[] {7}));
         failNext(DiskOperation.Kind.SYNC_DIRECTORY);
@@ -72,19 +72,19 @@ class FailStopDiskTest {
     }
 
     @Test
-    void tellsOfTheFirstFailureOnce() {
+    void reportsFirstFailureOnce() {
         var file = disk.create(HOME.resolve("f"));
         failNext(DiskOperation.Kind.WRITE);
         assertThatThrownBy(() -> file.write(0, ByteBuffer.allocate(1)))
                 .isInstanceOf(LogException.DiskFailedException.class);
         assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFailedException.class);
 
-        assertThat(heard).hasSize(1);
-        assertThat(disk.failure()).hasValue(heard.getFirst());
+        assertThat(reportedFailures).hasSize(1);
+        assertThat(disk.failure()).hasValue(reportedFailures.getFirst());
     }
 
     @Test
-    void aFullDiskOrAMissingFileStopsNothing() {
+    void fullDiskOrMissingFileDoesNotStopDisk() {
         var file = disk.create(HOME.resolve("f"));
         simulated.limitTo(10);
         assertThatThrownBy(() -> file.allocate(0, 11))
@@ -103,9 +103,9 @@ class FailStopDiskTest {
                 operation -> {
                     if (operation.kind() == kind && !done[0]) {
                         done[0] = true;
-                        return new Fault.IoError();
+                        return new DiskFault.IoError();
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
     }
 }

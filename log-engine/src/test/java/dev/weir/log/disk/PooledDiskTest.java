@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.LogException;
 import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -21,32 +21,32 @@ import java.util.List;
 
 class PooledDiskTest {
 
-    private static final int FILES_MAX = 3;
+    private static final int MAX_OPEN_FILES = 3;
     private static final Path HOME = Path.of("/home");
 
     private final SimulatedDisk simulated = new SimulatedDisk();
     private int others;
     private final List<LogException> failures = new ArrayList<>();
     private final PooledDisk disk =
-            new PooledDisk(new FailStopDisk(simulated, failures::add), FILES_MAX);
+            new PooledDisk(new FailStopDisk(simulated, failures::add), MAX_OPEN_FILES);
 
     @BeforeEach
-    void makeHome() {
+    void createDirectory() {
         disk.createDirectories(HOME);
     }
 
     @Test
-    void anyNumberOfFilesIsUsedAndNoMoreAreOpenThanAllowed() {
+    void neverExceedsOpenFileLimit() {
         var files = new ArrayList<DiskFile>();
         for (var i = 0; i < 20; i++) {
             files.add(disk.create(HOME.resolve("f" + i)));
             append(files.getLast(), "a" + i);
-            assertThat(simulated.openFiles()).isLessThanOrEqualTo(FILES_MAX);
+            assertThat(simulated.openFiles()).isLessThanOrEqualTo(MAX_OPEN_FILES);
         }
         for (var i = 0; i < 20; i++) {
             append(files.get(i), "b");
             assertThat(text(files.get(i))).isEqualTo("a" + i + "b");
-            assertThat(simulated.openFiles()).isLessThanOrEqualTo(FILES_MAX);
+            assertThat(simulated.openFiles()).isLessThanOrEqualTo(MAX_OPEN_FILES);
         }
         files.forEach(DiskFile::close);
         assertThat(simulated.openFiles()).isZero();
@@ -54,9 +54,9 @@ class PooledDiskTest {
     }
 
     @Test
-    void whatWasFlushedWithEverythingElseIsClosedWithoutAnotherFlush() {
+    void evictsWithoutFlushAfterVolumeFlush() {
         var volume = disk.volume(HOME).orElseThrow();
-        var early = created("early");
+        var early = create("early");
         append(early, "x");
         volume.flush();
         var flushed = new ArrayList<String>();
@@ -66,25 +66,25 @@ class PooledDiskTest {
                         flushed.add(operation.path().getFileName().toString());
                     }
                 });
-        for (var i = 0; i < FILES_MAX; i++) {
-            append(created("late" + i), "y");
+        for (var i = 0; i < MAX_OPEN_FILES; i++) {
+            append(create("late" + i), "y");
         }
         assertThat(flushed).isEmpty();
 
-        append(created("last"), "z");
+        append(create("last"), "z");
         assertThat(flushed).containsExactly("late0");
     }
 
     @Test
-    void theFileUnusedForLongestIsClosedFirst() {
-        var hot = created("hot");
-        var idle = created("idle");
+    void evictsLeastRecentlyUsedFileFirst() {
+        var hot = create("hot");
+        var idle = create("idle");
         for (var i = 0; i < 10; i++) {
-            var _ = created("f" + i);
+            var _ = create("f" + i);
             append(hot, "x");
             hot.flush();
         }
-        simulated.refuseToOpen(path -> path.endsWith("hot") || path.endsWith("idle"));
+        simulated.failOpensOf(path -> path.endsWith("hot") || path.endsWith("idle"));
 
         assertThat(text(hot)).isEqualTo("x".repeat(10));
         assertThatThrownBy(() -> text(idle))
@@ -92,37 +92,37 @@ class PooledDiskTest {
     }
 
     @Test
-    void whatWasWrittenIsDurableBeforeItsFileIsClosed() {
-        var written = created("written");
+    void flushesDirtyFileBeforeEviction() {
+        var written = create("written");
         append(written, "abc");
         disk.syncDirectory(HOME);
         disk.syncDirectory(HOME.getParent());
         useOthers();
 
-        var left = simulated.crashed(CrashPolicy.none());
+        var crashed = simulated.crashed(CrashPolicy.none());
 
-        assertThat(text(left.open(HOME.resolve("written")))).isEqualTo("abc");
+        assertThat(text(crashed.open(HOME.resolve("written")))).isEqualTo("abc");
     }
 
     @Test
-    void anErrorOfThatFlushStopsTheDisk() {
-        var written = created("written");
+    void evictionFlushErrorStopsDisk() {
+        var written = create("written");
         append(written, "abc");
         simulated.inject(
                 operation ->
                         operation.kind() == DiskOperation.Kind.FLUSH
                                         && operation.path().endsWith("written")
-                                ? new Fault.IoError()
-                                : new Fault.None());
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
         var reading = simulated.open(HOME.resolve("written"));
-        for (var i = 0; i < FILES_MAX; i++) {
+        for (var i = 0; i < MAX_OPEN_FILES; i++) {
             try {
                 append(disk.create(HOME.resolve("other" + i)), "x");
             } catch (LogException.DiskFailedException _) {
                 break;
             }
         }
-        simulated.inject(_ -> new Fault.None());
+        simulated.inject(_ -> new DiskFault.None());
 
         assertThat(failures).hasSize(1);
         assertThatThrownBy(written::flush).isInstanceOf(LogException.DiskFailedException.class);
@@ -130,8 +130,8 @@ class PooledDiskTest {
     }
 
     @Test
-    void aRestingFileIsFoundByItsNewName() {
-        var moved = created("old");
+    void reopensEvictedFileAfterRename() {
+        var moved = create("old");
         append(moved, "abc");
         var below = disk.create(directory("d").resolve("f"));
         append(below, "below");
@@ -145,12 +145,12 @@ class PooledDiskTest {
     }
 
     @Test
-    void aFileWhoseNameIsGoneKeepsItsBytes() {
-        var replaced = created("replaced");
+    void deletedOrReplacedFileStaysReadable() {
+        var replaced = create("replaced");
         append(replaced, "old");
-        var deleted = created("deleted");
+        var deleted = create("deleted");
         append(deleted, "gone");
-        append(created("fresh"), "new");
+        append(create("fresh"), "new");
         useOthers();
 
         disk.rename(HOME.resolve("fresh"), HOME.resolve("replaced"));
@@ -162,11 +162,11 @@ class PooledDiskTest {
     }
 
     @Test
-    void aFileThatNobodyUsesIsClosedAfterAWhile() {
-        var used = created("used");
-        var unused = created("unused");
+    void closesIdleFiles() {
+        var used = create("used");
+        var unused = create("unused");
         append(unused, "abc");
-        for (var i = 0; i <= FilePool.UNUSED_ROUNDS; i++) {
+        for (var i = 0; i <= FileDescriptorPool.UNUSED_ROUNDS; i++) {
             append(used, "x");
             disk.closeUnused();
         }
@@ -176,17 +176,17 @@ class PooledDiskTest {
     }
 
     @Test
-    void filesAreGivenUpWhereTheSystemHasNoDescriptorLeft() {
-        created("a");
-        created("b");
-        simulated.refuseToOpen(_ -> simulated.openFiles() >= 2);
+    void evictsFilesWhenDescriptorsAreExhausted() {
+        create("a");
+        create("b");
+        simulated.failOpensOf(_ -> simulated.openFiles() >= 2);
 
         assertThat(text(disk.open(HOME.resolve("a")))).isEmpty();
     }
 
     private void useOthers() {
-        for (var i = 0; i < FILES_MAX; i++) {
-            append(created("other" + others++), "x");
+        for (var i = 0; i < MAX_OPEN_FILES; i++) {
+            append(create("other" + others++), "x");
         }
     }
 
@@ -195,7 +195,7 @@ class PooledDiskTest {
         return HOME.resolve(name);
     }
 
-    private DiskFile created(String name) {
+    private DiskFile create(String name) {
         return disk.create(HOME.resolve(name));
     }
 

@@ -24,7 +24,7 @@ class RealDiskTest {
     private final RealDisk disk = new RealDisk();
 
     @Test
-    void namesAFullDiskByItsOwnType() {
+    void fullDiskThrowsDiskFullException() {
         try (var file = disk.open(FULL)) {
             assertThatThrownBy(() -> file.allocate(0, 4096))
                     .isInstanceOfSatisfying(
@@ -39,19 +39,19 @@ class RealDiskTest {
     }
 
     @Test
-    void aFullDiskDuringAFlushIsAFailedDisk() {
+    void fullDiskDuringFlushIsDiskFailure() {
         var error = new IOException("No space left on device");
 
-        assertThat(IoErrors.ofFlush(FULL, "flush", error))
+        assertThat(IoExceptionMapper.ofFlush(FULL, "flush", error))
                 .isInstanceOf(LogException.DiskFailedException.class);
-        assertThat(IoErrors.of(FULL, "write", 1, error))
+        assertThat(IoExceptionMapper.of(FULL, "write", 1, error))
                 .isInstanceOf(LogException.DiskFullException.class);
-        assertThat(IoErrors.of(FULL, "write", 1, new IOException("Input/output error")))
+        assertThat(IoExceptionMapper.of(FULL, "write", 1, new IOException("Input/output error")))
                 .isInstanceOf(LogException.DiskFailedException.class);
     }
 
     @Test
-    void anInterruptIsAFailureOfTheDisk() {
+    void interruptIsDiskFailure() {
         try (var file = disk.create(home.resolve("f"))) {
             Thread.currentThread().interrupt();
             assertThatThrownBy(() -> file.write(0, ByteBuffer.allocate(10)))
@@ -62,10 +62,10 @@ class RealDiskTest {
     }
 
     @Test
-    void aVolumeNeedsASystemThatTellsOfItsErrors() {
-        assertThat(RealVolume.tellsOfErrors("Linux", "6.18.44-cloud")).isTrue();
-        assertThat(RealVolume.tellsOfErrors("Linux", "5.8.0")).isTrue();
-        assertThat(RealVolume.tellsOfErrors("Linux", "5.4.0-190-generic")).isFalse();
-        assertThat(RealVolume.tellsOfErrors("Mac OS X", "15.1")).isFalse();
+    void volumeRequiresKernelThatReportsSyncfsErrors() {
+        assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "6.18.44-cloud")).isTrue();
+        assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "5.8.0")).isTrue();
+        assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "5.4.0-190-generic")).isFalse();
+        assertThat(SyncfsVolume.syncfsReportsErrors("Mac OS X", "15.1")).isFalse();
     }
 }

@@ -21,7 +21,7 @@ class LeaderEpochHistoryTest {
     private final LeaderEpochHistory history = history(2, 10, 5, 20, 9, 50);
 
     @Test
-    void anEmptyHistoryCanSayNothing() {
+    void emptyHistoryHasNoEpochOrEndOffset() {
         assertThat(LeaderEpochHistory.empty().latestEpoch()).isEmpty();
         assertThat(LeaderEpochHistory.empty().endOffsetFor(0, 0)).isEmpty();
     }
@@ -38,7 +38,7 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void anEpochThatWroteNothingIsAnsweredByTheLargestBelowIt() {
+    void unknownEpochResolvesToLargestLowerEpoch() {
         assertThat(history.endOffsetFor(3, LOG_END)).hasValue(new EpochEnd(2, 20));
         assertThat(history.endOffsetFor(8, LOG_END)).hasValue(new EpochEnd(5, 50));
     }
@@ -49,7 +49,7 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void nothingIsSaidAboutAnEpochAboveTheLatest() {
+    void epochAboveLatestHasNoEndOffset() {
         assertThat(history.endOffsetFor(10, LOG_END)).isEmpty();
     }
 
@@ -65,12 +65,12 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void anEpochAtTheSameOffsetReplacesTheOneThatWroteNothing() {
+    void epochAtSameOffsetReplacesEmptyEpoch() {
         assertThat(history.assign(10, 50)).isEqualTo(history(2, 10, 5, 20, 10, 50));
     }
 
     @Test
-    void refusesAnEpochOrAnOffsetThatFalls() {
+    void rejectsDecreasingEpochOrOffset() {
         assertThatThrownBy(() -> history.assign(8, 100))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> history.assign(10, 49))
@@ -82,7 +82,7 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void anOffsetWasWrittenByTheNewestEpochThatBeganAtOrBelowIt() {
+    void epochAtReturnsEpochThatWroteOffset() {
         assertThat(history.epochAt(9)).isEmpty();
         assertThat(history.epochAt(10)).hasValue(2);
         assertThat(history.epochAt(19)).hasValue(2);
@@ -92,7 +92,7 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void aCutDropsTheEpochsThatBeginAtOrAboveIt() {
+    void truncationDropsEpochsStartingAtOrAboveOffset() {
         assertThat(history.truncateFromEnd(100)).isSameAs(history);
         assertThat(history.truncateFromEnd(51)).isSameAs(history);
         assertThat(history.truncateFromEnd(50)).isEqualTo(history(2, 10, 5, 20));
@@ -101,7 +101,7 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void comesBackFromItsPersistedForm() {
+    void encodingRoundTrips() {
         var bytes = ByteBuffer.wrap(history.encode());
 
         assertThat(LeaderEpochHistory.decode(bytes)).isEqualTo(history);
@@ -111,11 +111,11 @@ class LeaderEpochHistoryTest {
     }
 
     @Test
-    void refusesBytesThatAreNoHistory() {
+    void rejectsMalformedEncoding() {
         var bytes = history.encode();
         for (var length = 0; length < bytes.length; length++) {
-            var cut = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
-            assertThatThrownBy(() -> LeaderEpochHistory.decode(cut))
+            var truncated = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
+            assertThatThrownBy(() -> LeaderEpochHistory.decode(truncated))
                     .isInstanceOf(IllegalArgumentException.class);
         }
         var huge = ByteBuffer.allocate(4).putInt(0, Integer.MAX_VALUE);

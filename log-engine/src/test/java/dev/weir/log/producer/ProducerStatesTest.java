@@ -4,7 +4,7 @@ package dev.weir.log.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.log.producer.ProducerStates.Truncation;
+import dev.weir.log.producer.ProducerStates.TruncationResult;
 import dev.weir.log.producer.SequenceCheck.Duplicate;
 import dev.weir.log.producer.SequenceCheck.FencedEpoch;
 import dev.weir.log.producer.SequenceCheck.InOrder;
@@ -31,7 +31,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void theNextBatchFollowsTheLast() {
+    void requiresConsecutiveSequences() {
         append(EPOCH, 0, 5);
 
         assertThat(check(EPOCH, 5, 1)).isEqualTo(new InOrder());
@@ -69,7 +69,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void anyOfTheLastFiveBatchesIsRecognised() {
+    void detectsDuplicateOfLastFiveBatches() {
         for (var i = 0; i < 6; i++) {
             append(EPOCH, 10 * i, 10);
         }
@@ -82,7 +82,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void aBatchThatOnlyOverlapsAnOldOneIsNoDuplicate() {
+    void overlappingBatchIsNotDuplicate() {
         append(EPOCH, 0, 5);
 
         assertThat(check(EPOCH, 0, 4)).isEqualTo(new OutOfOrder(5));
@@ -101,13 +101,13 @@ class ProducerStatesTest {
     }
 
     @Test
-    void aBatchMayHoldTheWrap() {
+    void batchMaySpanSequenceWrap() {
         append(EPOCH, Integer.MAX_VALUE - 1, 5);
 
         assertThat(check(EPOCH, 3, 1)).isEqualTo(new InOrder());
         assertThat(check(EPOCH, Integer.MAX_VALUE - 1, 5)).isEqualTo(new Duplicate(0, 4, NOW));
-        assertThat(ProducerBatch.sequenceAfter(Integer.MAX_VALUE, 1)).isZero();
-        assertThat(ProducerBatch.sequenceAfter(Integer.MAX_VALUE, Integer.MAX_VALUE))
+        assertThat(ProducerBatchMetadata.sequenceAfter(Integer.MAX_VALUE, 1)).isZero();
+        assertThat(ProducerBatchMetadata.sequenceAfter(Integer.MAX_VALUE, Integer.MAX_VALUE))
                 .isEqualTo(Integer.MAX_VALUE - 1);
     }
 
@@ -122,7 +122,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void whatExpiredIsNotContinuedByALaterBatch() {
+    void appendAfterExpiryStartsNewState() {
         append(EPOCH, 0, 5);
         states.append(PRODUCER, EPOCH, batch(0, 1), NOW + DAY_MS);
 
@@ -130,20 +130,20 @@ class ProducerStatesTest {
     }
 
     @Test
-    void aClockThatGoesBackExpiresNothing() {
+    void clockMovingBackwardsExpiresNothing() {
         append(EPOCH, 0, 5);
 
         assertThat(states.check(PRODUCER, EPOCH, 5, 1, NOW - DAY_MS)).isEqualTo(new InOrder());
     }
 
     @Test
-    void theLongestIdleProducerGoesWhenThereAreTooMany() {
+    void evictsLongestIdleProducerAtCapacity() {
         var few = new ProducerStates(2, 0);
-        few.append(1, EPOCH, new ProducerBatch(0, 0, 0, 0, NOW), NOW);
-        few.append(2, EPOCH, new ProducerBatch(0, 0, 1, 1, NOW), NOW);
-        few.append(1, EPOCH, new ProducerBatch(1, 1, 2, 2, NOW), NOW);
+        few.append(1, EPOCH, new ProducerBatchMetadata(0, 0, 0, 0, NOW), NOW);
+        few.append(2, EPOCH, new ProducerBatchMetadata(0, 0, 1, 1, NOW), NOW);
+        few.append(1, EPOCH, new ProducerBatchMetadata(1, 1, 2, 2, NOW), NOW);
         few.check(2, EPOCH, 1, 1, NOW);
-        few.append(3, EPOCH, new ProducerBatch(0, 0, 3, 3, NOW), NOW);
+        few.append(3, EPOCH, new ProducerBatchMetadata(0, 0, 3, 3, NOW), NOW);
 
         assertThat(few.check(2, EPOCH, 1, 1, NOW)).isEqualTo(new UnknownProducer());
         assertThat(few.check(1, EPOCH, 2, 1, NOW)).isEqualTo(new InOrder());
@@ -151,96 +151,99 @@ class ProducerStatesTest {
     }
 
     @Test
-    void aCutForgetsTheBatchesAtOrAboveIt() {
+    void truncationRemovesBatchesAtOrAboveOffset() {
         append(EPOCH, 0, 5);
         append(EPOCH, 5, 5);
         append(EPOCH, 10, 5);
 
-        assertThat(states.truncateTo(10)).isEqualTo(Truncation.EXACT);
+        assertThat(states.truncateTo(10)).isEqualTo(TruncationResult.EXACT);
         assertThat(states.mapEndOffset()).isEqualTo(10);
         assertThat(check(EPOCH, 10, 5)).isEqualTo(new InOrder());
         assertThat(check(EPOCH, 5, 5)).isEqualTo(new Duplicate(5, 9, NOW));
     }
 
     @Test
-    void aCutInsideABatchForgetsAllOfIt() {
+    void truncationInsideBatchRemovesWholeBatch() {
         append(EPOCH, 0, 5);
         append(EPOCH, 5, 5);
 
-        assertThat(states.truncateTo(9)).isEqualTo(Truncation.EXACT);
+        assertThat(states.truncateTo(9)).isEqualTo(TruncationResult.EXACT);
         assertThat(check(EPOCH, 5, 5)).isEqualTo(new InOrder());
     }
 
     @Test
-    void aCutAtTheEndForgetsNothing() {
+    void truncationAtEndRemovesNothing() {
         append(EPOCH, 0, 5);
 
-        assertThat(states.truncateTo(5)).isEqualTo(Truncation.EXACT);
+        assertThat(states.truncateTo(5)).isEqualTo(TruncationResult.EXACT);
         assertThat(check(EPOCH, 0, 5)).isEqualTo(new Duplicate(0, 4, NOW));
     }
 
     @Test
-    void aCutBelowAllThatIsRememberedOfAProducerAsksForARebuild() {
+    void truncationBelowAllCachedBatchesRequiresRebuild() {
         append(EPOCH, 0, 5);
         for (var i = 0; i < 5; i++) {
             append((short) (EPOCH + 1), i, 1);
         }
 
-        assertThat(states.truncateTo(5)).isEqualTo(Truncation.REBUILD_NEEDED);
+        assertThat(states.truncateTo(5)).isEqualTo(TruncationResult.REBUILD_NEEDED);
     }
 
     @Test
-    void aSnapshotAndAReplayGiveTheStateBelowTheCut() {
+    void snapshotPlusReplayReproducesState() {
         append(EPOCH, 0, 5);
         var snapshot = states.encodeSnapshot();
         append(EPOCH, 5, 5);
 
         var rebuilt = ProducerStates.decodeSnapshot(snapshot, 100).orElseThrow();
-        rebuilt.append(PRODUCER, EPOCH, new ProducerBatch(5, 9, 5, 9, NOW), NOW);
+        rebuilt.append(PRODUCER, EPOCH, new ProducerBatchMetadata(5, 9, 5, 9, NOW), NOW);
 
         assertThat(rebuilt.encodeSnapshot()).isEqualTo(states.encodeSnapshot());
         assertThat(rebuilt.mapEndOffset()).isEqualTo(10);
     }
 
     @Test
-    void comesBackFromASnapshotWithItsOrderOfIdleness() {
+    void snapshotPreservesEvictionOrder() {
         for (var producer = 20; producer > 0; producer--) {
             var end = states.mapEndOffset();
-            states.append(producer, EPOCH, new ProducerBatch(0, 0, end, end, NOW), NOW);
+            states.append(producer, EPOCH, new ProducerBatchMetadata(0, 0, end, end, NOW), NOW);
         }
         states.advanceTo(99);
 
-        var back = ProducerStates.decodeSnapshot(states.encodeSnapshot(), 5).orElseThrow();
+        var restored = ProducerStates.decodeSnapshot(states.encodeSnapshot(), 5).orElseThrow();
 
-        assertThat(back.mapEndOffset()).isEqualTo(99);
-        assertThat(back.check(5, EPOCH, 1, 1, NOW)).isEqualTo(new InOrder());
-        assertThat(back.check(6, EPOCH, 1, 1, NOW)).isEqualTo(new UnknownProducer());
+        assertThat(restored.mapEndOffset()).isEqualTo(99);
+        assertThat(restored.check(5, EPOCH, 1, 1, NOW)).isEqualTo(new InOrder());
+        assertThat(restored.check(6, EPOCH, 1, 1, NOW)).isEqualTo(new UnknownProducer());
     }
 
     @Test
-    void noDamagedSnapshotIsTaken() {
+    void rejectsCorruptSnapshot() {
         append(EPOCH, 0, 5);
         append(EPOCH, 5, 5);
         var bytes = states.encodeSnapshot();
         for (var at = 0; at < bytes.length; at++) {
-            var damaged = bytes.clone();
-            damaged[at] ^= 4;
-            assertThat(ProducerStates.decodeSnapshot(damaged, 100)).as("byte %d", at).isEmpty();
+            var corrupt = bytes.clone();
+            corrupt[at] ^= 4;
+            assertThat(ProducerStates.decodeSnapshot(corrupt, 100)).as("byte %d", at).isEmpty();
             assertThat(ProducerStates.decodeSnapshot(Arrays.copyOf(bytes, at), 100)).isEmpty();
         }
     }
 
     @Test
-    void theLogOnlyGoesForward() {
+    void rejectsDecreasingOffsets() {
         append(EPOCH, 0, 5);
 
         assertThatThrownBy(() -> states.advanceTo(4)).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> states.append(1, EPOCH, new ProducerBatch(0, 0, 3, 3, 0), NOW))
+        assertThatThrownBy(
+                        () ->
+                                states.append(
+                                        1, EPOCH, new ProducerBatchMetadata(0, 0, 3, 3, 0), NOW))
                 .isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void refusesNumbersThatNoSequencedBatchHas() {
+    void rejectsInvalidArguments() {
         assertThatThrownBy(() -> states.check(-1, EPOCH, 0, 1, NOW))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> check((short) -1, 0, 1))
@@ -257,11 +260,11 @@ class ProducerStatesTest {
         states.append(PRODUCER, epoch, batch(baseSequence, count), NOW);
     }
 
-    private ProducerBatch batch(int baseSequence, int count) {
+    private ProducerBatchMetadata batch(int baseSequence, int count) {
         var baseOffset = states.mapEndOffset();
-        return new ProducerBatch(
+        return new ProducerBatchMetadata(
                 baseSequence,
-                ProducerBatch.sequenceAfter(baseSequence, count - 1),
+                ProducerBatchMetadata.sequenceAfter(baseSequence, count - 1),
                 baseOffset,
                 baseOffset + count - 1,
                 NOW);

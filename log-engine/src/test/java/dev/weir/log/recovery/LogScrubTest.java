@@ -9,7 +9,7 @@ import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.disk.Disk;
-import dev.weir.log.segment.SegmentFileName;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatch;
@@ -38,7 +38,7 @@ class LogScrubTest {
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private final LogFixture fixture = LogFixture.formatted(disk, DIRECTORY);
-    private SimulatedDisk whole = disk;
+    private SimulatedDisk intact = disk;
 
     @BeforeEach
     void writeAndClose() {
@@ -48,22 +48,22 @@ class LogScrubTest {
                 log.append(LogFixture.batch("b" + i, 1 + i % 3), i / 20, 0);
             }
         }
-        whole = disk.crashed(CrashPolicy.all());
+        intact = disk.crashed(CrashPolicy.all());
     }
 
     @Test
-    void noFlippedBitIsReadAsARecord() {
+    void flippedBitIsNeverServed() {
         var random = new SplittableRandom(1);
-        var expected = readAll(whole);
+        var expected = readAll(intact);
         for (var flip = 0; flip < FLIPS; flip++) {
-            var damaged = whole.crashed(CrashPolicy.all());
-            var segment = segment(damaged, random);
-            var what = flip(damaged, segment, random);
+            var corrupt = intact.crashed(CrashPolicy.all());
+            var segment = segment(corrupt, random);
+            var description = flip(corrupt, segment, random);
             if (flip % 2 == 0) {
                 // One may hide the other: offsets and epochs are in no batch's checksum.
-                what += ", " + flip(damaged, segment, random);
+                description += ", " + flip(corrupt, segment, random);
             }
-            try (var directory = fixture.on(damaged).open();
+            try (var directory = fixture.on(corrupt).open();
                     var log = LogFixture.log(directory)) {
                 var offset = log.logStartOffset();
                 var read = new ArrayList<ByteBuffer>();
@@ -71,86 +71,86 @@ class LogScrubTest {
                     for (; offset < log.logEndOffset(); offset = next(read, offset)) {
                         read.addAll(batchesAt(log, offset));
                     }
-                    assertThat(read).as(what).isEqualTo(expected);
+                    assertThat(read).as(description).isEqualTo(expected);
                 } catch (LogException.CorruptLogException e) {
-                    assertThat(read).as(what).isEqualTo(expected.subList(0, read.size()));
-                    assertThat(log.scrub().isDamaged()).as(what).isTrue();
+                    assertThat(read).as(description).isEqualTo(expected.subList(0, read.size()));
+                    assertThat(log.scrub().isCorrupt()).as(description).isTrue();
                 }
             }
         }
     }
 
     @Test
-    void whatIsDamagedIsAsItWasAfterALook() {
+    void scrubRepairsCorruptSegmentsFromHealthyReplica() {
         var random = new SplittableRandom(2);
-        try (var wholeDirectory = fixture.on(whole).open();
-                var copy = LogFixture.log(wholeDirectory)) {
+        try (var intactDirectory = fixture.on(intact).open();
+                var copy = LogFixture.log(intactDirectory)) {
             for (var round = 0; round < 20; round++) {
-                var damaged = disk.crashed(CrashPolicy.all());
+                var corrupt = disk.crashed(CrashPolicy.all());
                 for (var flips = 1 + round % 4; flips > 0; flips--) {
-                    flip(damaged, segment(damaged, random), random);
+                    flip(corrupt, segment(corrupt, random), random);
                 }
-                try (var directory = fixture.on(damaged).open();
+                try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    var found = lookAtAll(log, copiesOf(copy));
-                    assertThat(found.damagedParts()).isPositive();
-                    assertThat(found.mendedParts()).isEqualTo(found.damagedParts());
-                    assertThat(log.scrub().isDamaged()).isFalse();
+                    var result = scrubAll(log, repairReaderOf(copy));
+                    assertThat(result.corruptRanges()).isPositive();
+                    assertThat(result.repairedRanges()).isEqualTo(result.corruptRanges());
+                    assertThat(log.scrub().isCorrupt()).isFalse();
                 }
-                assertThat(segments(damaged)).isEqualTo(segments(disk));
+                assertThat(segments(corrupt)).isEqualTo(segments(disk));
             }
         }
     }
 
     @Test
-    void aHeadThatChangedBeforeARestartIsRefusedOrAsItWasAfterALook() {
-        var stopped = stoppedAtOnce();
+    void corruptActiveSegmentIsRejectedOrRepairedAfterRestart() {
+        var stopped = diskAfterProcessCrash();
         var random = new SplittableRandom(6);
-        var refused = 0;
-        try (var wholeDirectory = fixture.on(stopped.crashed(CrashPolicy.all())).open();
-                var copy = LogFixture.log(wholeDirectory)) {
+        var rejected = 0;
+        try (var intactDirectory = fixture.on(stopped.crashed(CrashPolicy.all())).open();
+                var copy = LogFixture.log(intactDirectory)) {
             for (var flip = 0; flip < FLIPS; flip++) {
-                var damaged = stopped.crashed(CrashPolicy.all());
-                var what = flip(damaged, allSegments(damaged).getLast(), random);
-                try (var directory = fixture.on(damaged).open();
+                var corrupt = stopped.crashed(CrashPolicy.all());
+                var description = flip(corrupt, allSegments(corrupt).getLast(), random);
+                try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    assertThat(log.logEndOffset()).as(what).isEqualTo(copy.logEndOffset());
-                    lookAtAll(log, copiesOf(copy));
-                    assertThat(log.scrub().isDamaged()).as(what).isFalse();
+                    assertThat(log.logEndOffset()).as(description).isEqualTo(copy.logEndOffset());
+                    scrubAll(log, repairReaderOf(copy));
+                    assertThat(log.scrub().isCorrupt()).as(description).isFalse();
                     assertThat(LogFixture.batches(log, 0, 1_000))
-                            .as(what)
+                            .as(description)
                             .isEqualTo(LogFixture.batches(copy, 0, 1_000));
                 } catch (LogException.CorruptLogException e) {
-                    refused++;
+                    rejected++;
                 }
             }
         }
-        assertThat(refused).isBetween(1, FLIPS / 4);
+        assertThat(rejected).isBetween(1, FLIPS / 4);
     }
 
     @Test
     void scrubRepairsEverythingFromStartOffsetWhenReplicasServeNothingBelowIt() {
-        try (var wholeDirectory = fixture.on(whole.crashed(CrashPolicy.all())).open();
-                var copy = LogFixture.log(wholeDirectory)) {
+        try (var intactDirectory = fixture.on(intact.crashed(CrashPolicy.all())).open();
+                var copy = LogFixture.log(intactDirectory)) {
             var batches = LogFixture.batches(copy, 0, 1_000).subList(0, 6);
             for (long start = 1; start < 12; start++) {
                 long startOffset = start;
-                var damaged = whole.crashed(CrashPolicy.all());
+                var corrupt = intact.crashed(CrashPolicy.all());
                 int end = 0;
                 for (var batch : batches) {
                     end += batch.remaining();
-                    damaged.rot(allSegments(damaged).getFirst(), end - 1, 1);
+                    corrupt.corrupt(allSegments(corrupt).getFirst(), end - 1, 1);
                 }
-                LogScrub.Copies fromStart =
-                        (offset, bytesMax) ->
+                LogScrub.RepairReader fromStart =
+                        (offset, maxBytes) ->
                                 offset < startOffset
                                         ? Optional.empty()
-                                        : copiesOf(copy).read(offset, bytesMax);
-                try (var directory = fixture.on(damaged).open();
+                                        : repairReaderOf(copy).read(offset, maxBytes);
+                try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    lookAtAll(log, fromStart, start);
+                    scrubAll(log, fromStart, start);
 
-                    assertThat(log.scrub().isDamaged()).as("start offset %d", start).isFalse();
+                    assertThat(log.scrub().isCorrupt()).as("start offset %d", start).isFalse();
                     assertThat(LogFixture.batches(log, start, 1_000))
                             .isEqualTo(LogFixture.batches(copy, start, 1_000));
                 }
@@ -160,34 +160,34 @@ class LogScrubTest {
 
     @Test
     void scrubRepairsTimestampThatRecoveryTookFromCorruptBatch() {
-        var stopped = stoppedAtOnce();
-        var damaged = stopped.crashed(CrashPolicy.all());
-        var segment = allSegments(damaged).getLast();
-        damaged.rot(segment, RecordBatchFormat.MAX_TIMESTAMP_MS_AT, 1);
-        damaged.delete(
+        var stopped = diskAfterProcessCrash();
+        var corrupt = stopped.crashed(CrashPolicy.all());
+        var segment = allSegments(corrupt).getLast();
+        corrupt.corrupt(segment, RecordBatchFormat.MAX_TIMESTAMP_POSITION, 1);
+        corrupt.delete(
                 segment.resolveSibling(
                         segment.getFileName()
                                 .toString()
-                                .replace(SegmentFileName.LOG, SegmentFileName.SIDECAR)));
-        try (var wholeDirectory = fixture.on(stopped).open();
-                var copy = LogFixture.log(wholeDirectory);
-                var directory = fixture.on(damaged).open();
+                                .replace(SegmentFileNames.LOG, SegmentFileNames.SIDECAR)));
+        try (var intactDirectory = fixture.on(stopped).open();
+                var copy = LogFixture.log(intactDirectory);
+                var directory = fixture.on(corrupt).open();
                 var log = LogFixture.log(directory)) {
-            lookAtAll(log, copiesOf(copy));
+            scrubAll(log, repairReaderOf(copy));
 
-            assertThat(log.scrub().isDamaged()).isFalse();
+            assertThat(log.scrub().isCorrupt()).isFalse();
             assertThat(log.segments().getLast().maxTimestampMs())
                     .isEqualTo(copy.segments().getLast().maxTimestampMs());
         }
     }
 
     @Test
-    void whatAHeadHasHadForAWhileIsReadCheckedAndMended() {
-        var living = new SimulatedDisk();
+    void settledActiveSegmentDataIsVerifiedAndRepaired() {
+        var liveDisk = new SimulatedDisk();
         var random = new SplittableRandom(8);
-        try (var wholeDirectory = fixture.on(stoppedAtOnce()).open();
-                var copy = LogFixture.log(wholeDirectory);
-                var directory = LogFixture.formatted(living, DIRECTORY).open();
+        try (var intactDirectory = fixture.on(diskAfterProcessCrash()).open();
+                var copy = LogFixture.log(intactDirectory);
+                var directory = LogFixture.formatted(liveDisk, DIRECTORY).open();
                 var log = LogFixture.log(directory)) {
             fill(log);
             var batches = LogFixture.batches(log, 0, 1_000);
@@ -195,21 +195,24 @@ class LogScrubTest {
             directory.checkpoint();
             log.append(LogFixture.batch("new", 1), 9, 0);
             for (var flip = 0; flip < FLIPS; flip++) {
-                var what = flip(living, allSegments(living).getFirst(), oldBytes, random);
+                var description =
+                        flip(liveDisk, allSegments(liveDisk).getFirst(), oldBytes, random);
                 assertThatThrownBy(
                                 () -> {
                                     for (var offset = 0; offset < copy.logEndOffset(); offset++) {
                                         batchesAt(log, offset);
                                     }
                                 })
-                        .as(what)
+                        .as(description)
                         .isInstanceOf(LogException.CorruptLogException.class);
-                assertThat(log.scrub().firstDamaged()).as(what).hasValue(0);
+                assertThat(log.scrub().firstCorruptSegment()).as(description).hasValue(0);
 
-                log.scrub().look(0, new LogScrub.Order(copiesOf(copy), _ -> {}, 0, NOW_MS));
+                log.scrub().scan(0, new LogScrub.Options(repairReaderOf(copy), _ -> {}, 0, NOW_MS));
 
-                assertThat(log.scrub().isDamaged()).as(what).isFalse();
-                assertThat(LogFixture.batches(log, 0, 1_000)).as(what).startsWith(batches.get(0));
+                assertThat(log.scrub().isCorrupt()).as(description).isFalse();
+                assertThat(LogFixture.batches(log, 0, 1_000))
+                        .as(description)
+                        .startsWith(batches.get(0));
             }
         }
     }
@@ -222,56 +225,60 @@ class LogScrubTest {
     }
 
     /// A head that is durable, of a process that was killed.
-    private SimulatedDisk stoppedAtOnce() {
-        var living = new SimulatedDisk();
-        try (var directory = LogFixture.formatted(living, DIRECTORY).open();
+    private SimulatedDisk diskAfterProcessCrash() {
+        var liveDisk = new SimulatedDisk();
+        try (var directory = LogFixture.formatted(liveDisk, DIRECTORY).open();
                 var log = LogFixture.log(directory)) {
             fill(log);
             directory.checkpoint();
-            return living.crashed(CrashPolicy.all());
+            return liveDisk.crashed(CrashPolicy.all());
         }
     }
 
     @Test
-    void whatNobodyReadsOfAHeadIsLookedAtToo() {
-        var living = new SimulatedDisk();
-        try (var wholeDirectory = fixture.on(stoppedAtOnce()).open();
-                var copy = LogFixture.log(wholeDirectory);
-                var directory = LogFixture.formatted(living, DIRECTORY).open();
+    void scrubScansSettledPartOfActiveSegment() {
+        var liveDisk = new SimulatedDisk();
+        try (var intactDirectory = fixture.on(diskAfterProcessCrash()).open();
+                var copy = LogFixture.log(intactDirectory);
+                var directory = LogFixture.formatted(liveDisk, DIRECTORY).open();
                 var log = LogFixture.log(directory)) {
             fill(log);
-            assertThat(log.scrub().still()).isEmpty();
+            assertThat(log.scrub().settledSegments()).isEmpty();
             directory.checkpoint();
-            flip(living, allSegments(living).getFirst(), log.sizeBytes(), new SplittableRandom(9));
+            flip(
+                    liveDisk,
+                    allSegments(liveDisk).getFirst(),
+                    log.sizeBytes(),
+                    new SplittableRandom(9));
 
-            assertThat(lookAtAll(log, copiesOf(copy)).mendedParts()).isEqualTo(1);
+            assertThat(scrubAll(log, repairReaderOf(copy)).repairedRanges()).isEqualTo(1);
         }
     }
 
     @Test
-    void aBatchIsMendedWhoseChecksumHadChangedTooWhenTheLogWasOpened() {
-        var stopped = stoppedAtOnce();
-        try (var wholeDirectory = fixture.on(stopped.crashed(CrashPolicy.all())).open();
-                var copy = LogFixture.log(wholeDirectory)) {
+    void repairsBatchWhoseChecksumWasCorruptAtRecovery() {
+        var stopped = diskAfterProcessCrash();
+        try (var intactDirectory = fixture.on(stopped.crashed(CrashPolicy.all())).open();
+                var copy = LogFixture.log(intactDirectory)) {
             var batches = LogFixture.batches(copy, 0, 1_000);
             var at = 0;
             for (var batch : batches) {
-                var damaged = stopped.crashed(CrashPolicy.all());
-                var path = allSegments(damaged).getLast();
-                assertThat(damaged.rot(path, at + RecordBatchFormat.CRC_AT, 4)).isTrue();
-                assertThat(damaged.rot(path, at + RecordBatchFormat.MAX_TIMESTAMP_MS_AT, 1))
+                var corrupt = stopped.crashed(CrashPolicy.all());
+                var path = allSegments(corrupt).getLast();
+                assertThat(corrupt.corrupt(path, at + RecordBatchFormat.CRC_POSITION, 4)).isTrue();
+                assertThat(corrupt.corrupt(path, at + RecordBatchFormat.MAX_TIMESTAMP_POSITION, 1))
                         .isTrue();
-                assertThat(damaged.rot(path, at + batch.remaining() - 1, 3)).isTrue();
+                assertThat(corrupt.corrupt(path, at + batch.remaining() - 1, 3)).isTrue();
                 at += batch.remaining();
-                try (var directory = fixture.on(damaged).open();
+                try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    assertThat(lookAtAll(log, copiesOf(copy)).mendedParts()).isEqualTo(1);
+                    assertThat(scrubAll(log, repairReaderOf(copy)).repairedRanges()).isEqualTo(1);
                     assertThat(LogFixture.batches(log, 0, 1_000)).isEqualTo(batches);
                 }
                 // The next process knows it as well, and needs no copy.
-                try (var directory = fixture.on(damaged).open();
+                try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    assertThat(lookAtAll(log, LogScrub.Copies.NONE).damagedParts()).isZero();
+                    assertThat(scrubAll(log, LogScrub.RepairReader.NONE).corruptRanges()).isZero();
                     assertThat(log.offsetForTimestamp(2_000, 0, log.logEndOffset())).isEmpty();
                 }
             }
@@ -279,86 +286,89 @@ class LogScrubTest {
     }
 
     @Test
-    void withoutACopyTheDamageIsKnownAndStays() {
-        var damaged = disk.crashed(CrashPolicy.all());
-        flip(damaged, segment(damaged, new SplittableRandom(3)), new SplittableRandom(3));
-        var before = segments(damaged);
-        try (var directory = fixture.on(damaged).open();
+    void corruptionIsReportedButKeptWithoutReplica() {
+        var corrupt = disk.crashed(CrashPolicy.all());
+        flip(corrupt, segment(corrupt, new SplittableRandom(3)), new SplittableRandom(3));
+        var before = segments(corrupt);
+        try (var directory = fixture.on(corrupt).open();
                 var log = LogFixture.log(directory)) {
-            var found = lookAtAll(log, LogScrub.Copies.NONE);
-            assertThat(found.damagedParts()).isEqualTo(1);
-            assertThat(found.mendedParts()).isZero();
-            assertThat(log.scrub().firstDamaged()).isPresent();
+            var result = scrubAll(log, LogScrub.RepairReader.NONE);
+            assertThat(result.corruptRanges()).isEqualTo(1);
+            assertThat(result.repairedRanges()).isZero();
+            assertThat(log.scrub().firstCorruptSegment()).isPresent();
         }
-        assertThat(segments(damaged)).isEqualTo(before);
+        assertThat(segments(corrupt)).isEqualTo(before);
     }
 
     @Test
-    void whatWasDeletedIsNotMissedWhereNobodyGivesItOut() {
+    void ignoresCorruptionInDeletedRecords() {
         var random = new SplittableRandom(7);
-        try (var wholeDirectory = fixture.on(whole).open();
-                var copy = LogFixture.log(wholeDirectory)) {
-            var copies = copiesOf(copy);
+        try (var intactDirectory = fixture.on(intact).open();
+                var copy = LogFixture.log(intactDirectory)) {
+            var repairReader = repairReaderOf(copy);
             long deletedEnd = copy.segments().get(2).baseOffset() + 3;
-            LogScrub.Copies undeleted =
-                    (offset, bytesMax) ->
-                            offset < deletedEnd ? Optional.empty() : copies.read(offset, bytesMax);
+            LogScrub.RepairReader undeleted =
+                    (offset, maxBytes) ->
+                            offset < deletedEnd
+                                    ? Optional.empty()
+                                    : repairReader.read(offset, maxBytes);
             for (var flip = 0; flip < 50; flip++) {
-                var damaged = disk.crashed(CrashPolicy.all());
-                var what = flip(damaged, allSegments(damaged).get(flip % 2), random);
-                try (var directory = fixture.on(damaged).open();
+                var corrupt = disk.crashed(CrashPolicy.all());
+                var description = flip(corrupt, allSegments(corrupt).get(flip % 2), random);
+                try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    lookAtAll(log, undeleted, deletedEnd);
-                    assertThat(log.scrub().isDamaged()).as(what).isFalse();
+                    scrubAll(log, undeleted, deletedEnd);
+                    assertThat(log.scrub().isCorrupt()).as(description).isFalse();
                 }
             }
         }
     }
 
     @Test
-    void aCopyOfOtherRecordsIsNotTaken() {
+    void rejectsRepairDataOfDifferentRecords() {
         var other = new SimulatedDisk();
         var otherFixture = LogFixture.formatted(other, DIRECTORY);
-        var damaged = disk.crashed(CrashPolicy.all());
-        flip(damaged, segment(damaged, new SplittableRandom(4)), new SplittableRandom(4));
+        var corrupt = disk.crashed(CrashPolicy.all());
+        flip(corrupt, segment(corrupt, new SplittableRandom(4)), new SplittableRandom(4));
         try (var otherDirectory = otherFixture.open();
                 var copy = LogFixture.log(otherDirectory);
-                var directory = fixture.on(damaged).open();
+                var directory = fixture.on(corrupt).open();
                 var log = LogFixture.log(directory)) {
             for (var i = 0; i < BATCHES; i++) {
                 copy.append(LogFixture.batch("c" + i, 1 + i % 3), i / 20, 0);
             }
-            assertThat(lookAtAll(log, copiesOf(copy)).mendedParts()).isZero();
+            assertThat(scrubAll(log, repairReaderOf(copy)).repairedRanges()).isZero();
         }
     }
 
     @Test
-    void aCrashWhileItMendsLeavesWhatTheNextLookMends() {
-        var damaged = disk.crashed(CrashPolicy.all());
+    void nextScrubCompletesRepairInterruptedByCrash() {
+        var corrupt = disk.crashed(CrashPolicy.all());
         var random = new SplittableRandom(5);
         for (var flips = 0; flips < 3; flips++) {
-            flip(damaged, segment(damaged, random), random);
+            flip(corrupt, segment(corrupt, random), random);
         }
-        try (var wholeDirectory = fixture.on(whole).open();
-                var copy = LogFixture.log(wholeDirectory)) {
-            var left = new ArrayList<SimulatedDisk>();
-            try (var directory = fixture.on(damaged).open();
+        try (var intactDirectory = fixture.on(intact).open();
+                var copy = LogFixture.log(intactDirectory)) {
+            var crashedDisks = new ArrayList<SimulatedDisk>();
+            try (var directory = fixture.on(corrupt).open();
                     var log = LogFixture.log(directory)) {
-                damaged.observe(
+                corrupt.observe(
                         operation -> {
-                            left.add(damaged.crashed(CrashPolicy.all()));
-                            left.add(damaged.crashed(CrashPolicy.none()));
-                            left.add(damaged.crashed(CrashPolicy.random(operation.number())));
+                            crashedDisks.add(corrupt.crashed(CrashPolicy.all()));
+                            crashedDisks.add(corrupt.crashed(CrashPolicy.none()));
+                            crashedDisks.add(
+                                    corrupt.crashed(CrashPolicy.random(operation.number())));
                         });
-                lookAtAll(log, copiesOf(copy));
-                damaged.observe(_ -> {});
+                scrubAll(log, repairReaderOf(copy));
+                corrupt.observe(_ -> {});
             }
-            assertThat(left).hasSizeGreaterThan(9);
-            for (var crashed : left) {
+            assertThat(crashedDisks).hasSizeGreaterThan(9);
+            for (var crashed : crashedDisks) {
                 try (var directory = fixture.on(crashed).open();
                         var log = LogFixture.log(directory)) {
-                    lookAtAll(log, copiesOf(copy));
-                    assertThat(log.scrub().isDamaged()).isFalse();
+                    scrubAll(log, repairReaderOf(copy));
+                    assertThat(log.scrub().isCorrupt()).isFalse();
                 }
                 assertThat(segments(crashed)).isEqualTo(segments(disk));
             }
@@ -383,55 +393,56 @@ class LogScrubTest {
         return batches;
     }
 
-    private List<ByteBuffer> readAll(SimulatedDisk of) {
-        try (var directory = fixture.on(of.crashed(CrashPolicy.all())).open();
+    private List<ByteBuffer> readAll(SimulatedDisk source) {
+        try (var directory = fixture.on(source.crashed(CrashPolicy.all())).open();
                 var log = LogFixture.log(directory)) {
             return LogFixture.batches(log, 0, 1_000);
         }
     }
 
-    private static LogScrub.Found lookAtAll(PartitionLog log, LogScrub.Copies copies) {
-        return lookAtAll(log, copies, log.logStartOffset());
+    private static LogScrub.ScanResult scrubAll(
+            PartitionLog log, LogScrub.RepairReader repairReader) {
+        return scrubAll(log, repairReader, log.logStartOffset());
     }
 
-    private static LogScrub.Found lookAtAll(
-            PartitionLog log, LogScrub.Copies copies, long startOffset) {
-        var order = new LogScrub.Order(copies, _ -> {}, startOffset, NOW_MS);
-        var damaged = 0;
-        var mended = 0;
-        for (var baseOffset : log.scrub().still()) {
-            var found = log.scrub().look(baseOffset, order);
-            damaged += found.damagedParts();
-            mended += found.mendedParts();
+    private static LogScrub.ScanResult scrubAll(
+            PartitionLog log, LogScrub.RepairReader repairReader, long startOffset) {
+        var options = new LogScrub.Options(repairReader, _ -> {}, startOffset, NOW_MS);
+        var corrupt = 0;
+        var repaired = 0;
+        for (var baseOffset : log.scrub().settledSegments()) {
+            var result = log.scrub().scan(baseOffset, options);
+            corrupt += result.corruptRanges();
+            repaired += result.repairedRanges();
         }
-        return new LogScrub.Found(0, damaged, mended);
+        return new LogScrub.ScanResult(0, corrupt, repaired);
     }
 
-    private static LogScrub.Copies copiesOf(PartitionLog log) {
-        return (offset, bytesMax) ->
-                log.read(offset, bytesMax, log.logEndOffset(), true)
+    private static LogScrub.RepairReader repairReaderOf(PartitionLog log) {
+        return (offset, maxBytes) ->
+                log.read(offset, maxBytes, log.logEndOffset(), true)
                                 instanceof ReadResult.Batches(var slice)
                         ? Optional.of(slice.buffer())
                         : Optional.empty();
     }
 
-    private Path segment(Disk of, SplittableRandom random) {
-        var all = allSegments(of);
+    private Path segment(Disk source, SplittableRandom random) {
+        var all = allSegments(source);
         // The last one is read by the recovery, which may refuse it.
         return all.get(random.nextInt(all.size() - 1));
     }
 
-    private List<Path> allSegments(Disk of) {
-        return of.list(fixture.partitionPath()).stream()
+    private List<Path> allSegments(Disk source) {
+        return source.list(fixture.partitionPath()).stream()
                 .filter(path -> path.toString().endsWith(".log"))
                 .toList();
     }
 
-    private Map<String, ByteBuffer> segments(Disk of) {
+    private Map<String, ByteBuffer> segments(Disk source) {
         var all = new TreeMap<String, ByteBuffer>();
-        for (var path : of.list(fixture.partitionPath())) {
+        for (var path : source.list(fixture.partitionPath())) {
             if (path.toString().endsWith(".log")) {
-                try (var file = of.open(path)) {
+                try (var file = source.open(path)) {
                     var bytes = ByteBuffer.allocate((int) file.sizeBytes());
                     file.read(0, bytes);
                     all.put(path.getFileName().toString(), bytes.flip());
@@ -441,12 +452,12 @@ class LogScrubTest {
         return all;
     }
 
-    private static String flip(Disk of, Path path, SplittableRandom random) {
-        return flip(of, path, Long.MAX_VALUE, random);
+    private static String flip(Disk source, Path path, SplittableRandom random) {
+        return flip(source, path, Long.MAX_VALUE, random);
     }
 
-    private static String flip(Disk of, Path path, long below, SplittableRandom random) {
-        try (var file = of.open(path)) {
+    private static String flip(Disk source, Path path, long below, SplittableRandom random) {
+        try (var file = source.open(path)) {
             var at = random.nextLong(Math.min(below, file.sizeBytes()));
             var one = ByteBuffer.allocate(1);
             file.read(at, one);

@@ -12,7 +12,7 @@ import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.disk.RealDisk;
-import dev.weir.log.segment.SegmentFileName;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -63,11 +63,11 @@ class UnreadableSectorTest {
                 var log = open(directory)) {
             assertThatThrownBy(() -> LogFixture.batches(log, 0, 1_000))
                     .isInstanceOf(LogException.CorruptLogException.class);
-            assertThat(scrub(log, LogScrub.Copies.NONE).mendedParts()).isZero();
+            assertThat(scrub(log, LogScrub.RepairReader.NONE).repairedRanges()).isZero();
 
             var found = scrub(log, (offset, _) -> Optional.of(written.get((int) offset)));
 
-            assertThat(found.mendedParts()).isEqualTo(found.damagedParts()).isPositive();
+            assertThat(found.repairedRanges()).isEqualTo(found.corruptRanges()).isPositive();
             assertThat(LogFixture.batches(log, 0, 1_000)).isEqualTo(written);
             assertThat(directory.failure()).isEmpty();
         }
@@ -170,7 +170,7 @@ class UnreadableSectorTest {
 
             assertThatThrownBy(() -> log.read(100, 1, 300, true))
                     .isInstanceOf(LogException.CorruptLogException.class);
-            assertThat(log.scrub().isDamaged()).isTrue();
+            assertThat(log.scrub().isCorrupt()).isTrue();
         }
     }
 
@@ -178,11 +178,11 @@ class UnreadableSectorTest {
         return PartitionLog.open(directory, LogFixture.PARTITION, CONFIG, 0);
     }
 
-    private static LogScrub.Found scrub(PartitionLog log, LogScrub.Copies copies) {
-        return log.scrub().look(0, new LogScrub.Order(copies, _ -> {}, 0, 0));
+    private static LogScrub.ScanResult scrub(PartitionLog log, LogScrub.RepairReader copies) {
+        return log.scrub().scan(0, new LogScrub.Options(copies, _ -> {}, 0, 0));
     }
 
     private Path file(long baseOffset, String suffix) {
-        return fixture.partitionPath().resolve(SegmentFileName.of(baseOffset, suffix));
+        return fixture.partitionPath().resolve(SegmentFileNames.of(baseOffset, suffix));
     }
 }

@@ -12,7 +12,7 @@ import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.recovery.RecoveryMode;
-import dev.weir.log.segment.SegmentFileName;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -58,13 +58,14 @@ class LogSalvageTest {
     @ValueSource(ints = {0, 1, 3})
     void salvageKeepsAllOtherSegmentsAndReusesNoOffset(int missing) {
         var disk = replicaWithout(missing);
-        assertRefused(disk);
-        var gone = segments.get(missing);
+        assertOpenRejected(disk);
+        var lostSegment = segments.get(missing);
 
         var plan = salvage(disk);
 
-        assertThat(plan.lost())
-                .containsExactly(new OffsetRange(gone.baseOffset(), gone.endOffset()));
+        assertThat(plan.lostRanges())
+                .containsExactly(
+                        new OffsetRange(lostSegment.baseOffset(), lostSegment.endOffset()));
         assertThat(plan.endOffset())
                 .isEqualTo(BATCHES + (missing == 3 ? SalvagePlan.END_MARGIN : 0));
         assertServesAllButLost(disk, plan);
@@ -76,7 +77,7 @@ class LogSalvageTest {
 
         var plan = salvage(disk, replicaWithout(0, 1, 2), replicaWithout(1, 2, 3));
 
-        assertThat(plan.lost()).isEmpty();
+        assertThat(plan.lostRanges()).isEmpty();
         assertThat(plan.endOffset()).isEqualTo(BATCHES);
         assertServesAllButLost(disk, plan);
     }
@@ -89,7 +90,7 @@ class LogSalvageTest {
 
         var plan = salvage(disk);
 
-        assertThat(plan.lost()).containsExactly(new OffsetRange(0, BATCHES));
+        assertThat(plan.lostRanges()).containsExactly(new OffsetRange(0, BATCHES));
         try (var directory = fixture.on(disk).open();
                 var log = LogFixture.log(directory)) {
             assertThat(log.append(LogFixture.batch("new", 1), 9, 0).baseOffset())
@@ -111,8 +112,9 @@ class LogSalvageTest {
 
         var plan = salvage(disk);
 
-        assertThat(plan.lost()).hasSize(2);
-        assertThat(plan.lost().getLast().to() - plan.lost().getLast().from()).isBetween(2L, 5L);
+        assertThat(plan.lostRanges()).hasSize(2);
+        assertThat(plan.lostRanges().getLast().to() - plan.lostRanges().getLast().from())
+                .isBetween(2L, 5L);
         assertServesAllButLost(disk, plan);
     }
 
@@ -129,11 +131,11 @@ class LogSalvageTest {
             disk = running.crashed(CrashPolicy.all());
         }
         disk.makeUnreadable(active, 0);
-        assertRefused(disk);
+        assertOpenRejected(disk);
 
         var plan = salvage(disk);
 
-        assertThat(plan.lost()).containsExactly(new OffsetRange(BATCHES, BATCHES + 1));
+        assertThat(plan.lostRanges()).containsExactly(new OffsetRange(BATCHES, BATCHES + 1));
         assertThat(plan.skippedOffsets()).isEqualTo(SalvagePlan.END_MARGIN);
     }
 
@@ -141,12 +143,13 @@ class LogSalvageTest {
     void salvageUsesQuarantinedLogOfReplicaThatWasNotRefilled() {
         var disk = replicaWithout(0);
         try (var directory = fixture.on(disk).open()) {
-            directory.setAside(PARTITION, 0);
+            directory.quarantineLog(PARTITION, 0);
         }
 
         var plan = salvage(disk);
 
-        assertThat(plan.lost()).containsExactly(new OffsetRange(0, segments.get(1).baseOffset()));
+        assertThat(plan.lostRanges())
+                .containsExactly(new OffsetRange(0, segments.get(1).baseOffset()));
         assertServesAllButLost(disk, plan);
     }
 
@@ -164,7 +167,8 @@ class LogSalvageTest {
 
         var plan = salvage(disk, diverged);
 
-        assertThat(plan.lost()).containsExactly(new OffsetRange(30, segments.get(1).endOffset()));
+        assertThat(plan.lostRanges())
+                .containsExactly(new OffsetRange(30, segments.get(1).endOffset()));
         assertServesAllButLost(disk, plan);
     }
 
@@ -221,7 +225,7 @@ class LogSalvageTest {
     }
 
     @Test
-    void logIsRefusedWhenTruncatedActiveSegmentCannotBeRestored() {
+    void logIsRejectedWhenTruncatedActiveSegmentCannotBeRestored() {
         var disk = replicaWithout();
         try (var directory = fixture.on(disk).open()) {
             var log = LogFixture.log(directory);
@@ -244,13 +248,13 @@ class LogSalvageTest {
         try (var directory = fixture.on(disk).open()) {
             var log = LogFixture.log(directory);
             int start = (int) segments.get(1).baseOffset();
-            log.raiseLogStart(start);
-            var record = log.beginStartRecord().orElseThrow();
+            log.advanceLogStart(start);
+            var record = log.beginLogStartCheckpoint().orElseThrow();
             record.run();
             log.complete(record);
             disk.delete(segments.getFirst().file());
 
-            assertThatThrownBy(log::removeExpired)
+            assertThatThrownBy(log::deleteExpiredSegments)
                     .isInstanceOf(LogException.MissingFileException.class);
             assertThat(log.findLostFile()).isPresent();
             log.closeForRestore().run();
@@ -277,7 +281,7 @@ class LogSalvageTest {
             file.write(file.sizeBytes() / 2, ByteBuffer.allocate(200));
         }
         // Without its sidecar, recovery reads the segment.
-        disk.delete(first.resolveSibling(SegmentFileName.of(0, SegmentFileName.SIDECAR)));
+        disk.delete(first.resolveSibling(SegmentFileNames.of(0, SegmentFileNames.SIDECAR)));
 
         assertThat(assertSalvagedAfterDiskFailure(disk).endOffset()).isEqualTo(BATCHES);
     }
@@ -306,7 +310,7 @@ class LogSalvageTest {
         return disk;
     }
 
-    private void assertRefused(SimulatedDisk disk) {
+    private void assertOpenRejected(SimulatedDisk disk) {
         try (var directory = fixture.on(disk).open()) {
             assertThatThrownBy(() -> LogFixture.log(directory))
                     .isInstanceOf(LogException.CorruptLogException.class);
@@ -325,7 +329,7 @@ class LogSalvageTest {
         }
         var plan = SalvagePlan.of(sources).orElseThrow();
         var target = directories.getFirst();
-        LogRebuild.RemoteReader remote =
+        LogRebuilder.RemoteReader remote =
                 piece -> scans.get(piece.nodeId()).getFirst().read(piece.range());
         target.install(
                 PARTITION,
@@ -338,7 +342,7 @@ class LogSalvageTest {
 
     private void assertServesAllButLost(SimulatedDisk disk, SalvagePlan plan) {
         var expected = new ArrayList<>(written);
-        plan.lost()
+        plan.lostRanges()
                 .reversed()
                 .forEach(it -> expected.subList((int) it.from(), (int) it.to()).clear());
         try (var directory = fixture.on(disk).open();

@@ -28,23 +28,23 @@ public final class SimulatedDisk implements Disk {
     /// Guarded by this; counted by the files.
     int openFiles;
 
-    private Predicate<Path> refusesToOpen = _ -> false;
+    private Predicate<Path> failsToOpen = _ -> false;
 
-    private final Namespace namespace;
+    private final SimulatedNamespace namespace;
     private final Set<Path> locks = new HashSet<>();
     private long operations;
     private long crashAt = Long.MAX_VALUE;
-    private boolean dead;
+    private boolean isCrashed;
     private long capacityBytes = Long.MAX_VALUE;
-    private Function<DiskOperation, Fault> faults = _ -> new Fault.None();
+    private Function<DiskOperation, DiskFault> faults = _ -> new DiskFault.None();
     private Consumer<DiskOperation> observer = _ -> {};
 
     /// An empty disk.
     public SimulatedDisk() {
-        this(new Namespace());
+        this(new SimulatedNamespace());
     }
 
-    private SimulatedDisk(Namespace namespace) {
+    private SimulatedDisk(SimulatedNamespace namespace) {
         this.namespace = namespace;
     }
 
@@ -73,8 +73,8 @@ public final class SimulatedDisk implements Disk {
     }
 
     /// As if the process had no descriptor left for these.
-    public synchronized void refuseToOpen(Predicate<Path> files) {
-        refusesToOpen = files;
+    public synchronized void failOpensOf(Predicate<Path> files) {
+        failsToOpen = files;
     }
 
     /// Files that were opened and not closed.
@@ -88,7 +88,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /// Decides of each operation what goes wrong in it.
-    public synchronized void inject(Function<DiskOperation, Fault> plan) {
+    public synchronized void inject(Function<DiskOperation, DiskFault> plan) {
         faults = plan;
     }
 
@@ -96,21 +96,21 @@ public final class SimulatedDisk implements Disk {
     ///
     /// @param mask bits of that byte
     /// @return `false` if what was written there is not on stable storage: nothing is changed
-    public synchronized boolean rot(Path file, int position, int mask) {
-        return node(file) instanceof FileNode node && node.rot(position, mask);
+    public synchronized boolean corrupt(Path file, int position, int mask) {
+        return node(file) instanceof FileInode node && node.corrupt(position, mask);
     }
 
     /// Makes reads and partial writes of the page at this position fail, like a bad sector does,
     /// until the whole page is overwritten.
     public synchronized void makeUnreadable(Path file, int position) {
-        ((FileNode) node(file)).unreadablePages.set(position / DiskFile.PAGE_BYTES);
+        ((FileInode) node(file)).unreadablePages.set(position / DiskFile.PAGE_BYTES);
     }
 
     /// Changes bits for readers alone, without any operation: for a look at what was there before
-    /// [#rot], after which they are changed back.
-    public synchronized void changeCache(Path file, int position, int mask) {
-        if (node(file) instanceof FileNode node) {
-            node.changeCache(position, mask);
+    /// [#corrupt], after which they are changed back.
+    public synchronized void corruptCache(Path file, int position, int mask) {
+        if (node(file) instanceof FileInode node) {
+            node.corruptCache(position, mask);
         }
     }
 
@@ -125,21 +125,21 @@ public final class SimulatedDisk implements Disk {
         if (name.directory().entries.containsKey(name.text())) {
             throw new IllegalStateException("create: already exists: " + file);
         }
-        var node = new FileNode();
+        var node = new FileInode();
         perform(DiskOperation.Kind.CREATE, file, () -> namespace.link(name, node));
         return new SimulatedFile(this, file, node);
     }
 
     @Override
     public synchronized DiskFile open(Path file) {
-        refuseWhenDead();
-        if (refusesToOpen.test(file)) {
+        checkNotCrashed();
+        if (failsToOpen.test(file)) {
             throw new LogException.ResourcesExhaustedException(
                     file, "OPEN", new IOException("Too many open files"));
         }
         return switch (node(file)) {
-            case FileNode node -> new SimulatedFile(this, file, node);
-            case DirectoryNode _ ->
+            case FileInode node -> new SimulatedFile(this, file, node);
+            case DirectoryInode _ ->
                     throw new LogException.DiskFailedException(
                             file, "open", new IOException("Is a directory"));
         };
@@ -147,7 +147,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public synchronized boolean exists(Path path) {
-        refuseWhenDead();
+        checkNotCrashed();
         try {
             return node(path) != null;
         } catch (LogException.MissingFileException _) {
@@ -157,19 +157,19 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public synchronized boolean isDirectory(Path path) {
-        return exists(path) && node(path) instanceof DirectoryNode;
+        return exists(path) && node(path) instanceof DirectoryInode;
     }
 
     @Override
     public synchronized Optional<FileStatus> status(Path file) {
-        return exists(file) && node(file) instanceof FileNode node
+        return exists(file) && node(file) instanceof FileInode node
                 ? Optional.of(new FileStatus(node, node.size()))
                 : Optional.empty();
     }
 
     @Override
     public synchronized List<Path> list(Path directory) {
-        refuseWhenDead();
+        checkNotCrashed();
         return directory(directory).entries.keySet().stream().map(directory::resolve).toList();
     }
 
@@ -183,7 +183,7 @@ public final class SimulatedDisk implements Disk {
                 perform(
                         DiskOperation.Kind.CREATE_DIRECTORY,
                         at,
-                        () -> namespace.link(name, new DirectoryNode()));
+                        () -> namespace.link(name, new DirectoryInode()));
             }
         }
         directory(directory);
@@ -193,7 +193,7 @@ public final class SimulatedDisk implements Disk {
     public synchronized void rename(Path from, Path to) {
         var source = node(from);
         var target = name(to);
-        if (target.directory().entries.get(target.text()) instanceof DirectoryNode replaced
+        if (target.directory().entries.get(target.text()) instanceof DirectoryInode replaced
                 && replaced != source
                 && !replaced.entries.isEmpty()) {
             throw new IllegalStateException("rename: directory not empty: " + to);
@@ -203,7 +203,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public synchronized void delete(Path path) {
-        if (node(path) instanceof DirectoryNode directory && !directory.entries.isEmpty()) {
+        if (node(path) instanceof DirectoryInode directory && !directory.entries.isEmpty()) {
             throw new IllegalStateException("delete: directory not empty: " + path);
         }
         perform(DiskOperation.Kind.DELETE, path, () -> namespace.unlink(name(path)));
@@ -218,7 +218,7 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized long usableBytes(Path directory) {
         directory(directory);
-        return Math.max(0, capacityBytes - Namespace.bytesBelow(namespace.root));
+        return Math.max(0, capacityBytes - SimulatedNamespace.bytesBelow(namespace.root));
     }
 
     @Override
@@ -253,7 +253,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /// Refuses to grow a file beyond the budget.
-    void take(Path file, long growthBytes) {
+    void checkCapacity(Path file, long growthBytes) {
         // To count all files at each write is a fifteenth of what a seed of the simulator costs.
         if (isLimited() && growthBytes > 0 && growthBytes > usableBytes(file.getRoot())) {
             throw new LogException.DiskFullException(file, growthBytes, null);
@@ -269,20 +269,25 @@ public final class SimulatedDisk implements Disk {
                 0,
                 fault -> {
                     switch (fault) {
-                        case Fault.None _ -> effect.run();
-                        case Fault.IoError _, Fault.Torn _ -> throw ioError(path, kind);
-                        case Fault.Lost _, Fault.Misdirected _ -> {}
+                        case DiskFault.None _ -> effect.run();
+                        case DiskFault.IoError _, DiskFault.TornWrite _ ->
+                                throw ioError(path, kind);
+                        case DiskFault.LostWrite _, DiskFault.MisdirectedWrite _ -> {}
                     }
                 });
     }
 
     /// Counts one operation, lets its effect see the planned fault, tells the observer.
     synchronized void perform(
-            DiskOperation.Kind kind, Path path, long position, long bytes, Consumer<Fault> effect) {
-        refuseWhenDead();
+            DiskOperation.Kind kind,
+            Path path,
+            long position,
+            long bytes,
+            Consumer<DiskFault> effect) {
+        checkNotCrashed();
         if (operations + 1 >= crashAt) {
-            dead = true;
-            refuseWhenDead();
+            isCrashed = true;
+            checkNotCrashed();
         }
         operations++;
         var operation = new DiskOperation(operations, kind, path, position, bytes);
@@ -290,8 +295,8 @@ public final class SimulatedDisk implements Disk {
         observer.accept(operation);
     }
 
-    void refuseWhenDead() {
-        if (dead) {
+    void checkNotCrashed() {
+        if (isCrashed) {
             throw new SimulatedCrash(operations + 1);
         }
     }
@@ -301,30 +306,30 @@ public final class SimulatedDisk implements Disk {
                 path, kind.toString(), new IOException("Input/output error"));
     }
 
-    private DirectoryNode directory(Path path) {
-        if (node(path) instanceof DirectoryNode directory) {
+    private DirectoryInode directory(Path path) {
+        if (node(path) instanceof DirectoryInode directory) {
             return directory;
         }
         throw new LogException.DiskFailedException(
                 path, "directory", new IOException("Not a directory"));
     }
 
-    private Namespace.Name name(Path path) {
+    private SimulatedNamespace.DirectoryEntry name(Path path) {
         var parent = path.getParent();
         var last = path.getFileName();
         if (parent == null || last == null) {
             throw new IllegalArgumentException("no file name: " + path);
         }
-        return new Namespace.Name(directory(parent), last.toString());
+        return new SimulatedNamespace.DirectoryEntry(directory(parent), last.toString());
     }
 
-    private Node node(Path path) {
+    private Inode node(Path path) {
         if (!path.isAbsolute()) {
             throw new IllegalArgumentException("not absolute: " + path);
         }
-        Node at = namespace.root;
+        Inode at = namespace.root;
         for (var part : path.normalize()) {
-            var next = at instanceof DirectoryNode d ? d.entries.get(part.toString()) : null;
+            var next = at instanceof DirectoryInode d ? d.entries.get(part.toString()) : null;
             if (next == null) {
                 throw new LogException.MissingFileException(path);
             }

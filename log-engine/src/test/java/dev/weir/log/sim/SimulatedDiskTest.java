@@ -24,13 +24,13 @@ class SimulatedDiskTest {
     private final SimulatedDisk disk = new SimulatedDisk();
 
     @BeforeEach
-    void makeHome() {
+    void createDirectory() {
         disk.createDirectories(HOME);
         disk.syncDirectory(Path.of("/"));
     }
 
     @Test
-    void forgetsBytesAndSizesThatWereNotFlushed() {
+    void losesUnflushedBytesAndSizes() {
         var file = durableFile(SECTOR, 1);
         file.write(0, filled(2 * SECTOR, 2));
 
@@ -41,7 +41,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void keepsWhatWasFlushed() {
+    void keepsFlushedBytes() {
         var file = durableFile(SECTOR, 1);
         file.write(0, filled(2 * SECTOR, 2));
         file.flush();
@@ -94,7 +94,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void mayKeepAnOldSizeWithNewBytesAndANewSizeWithOldOnes() {
+    void unflushedSizeChangeMayOrMayNotSurvive() {
         var file = durableFile(SECTOR, 1);
         file.trimTo(10);
 
@@ -129,7 +129,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aDirectoryIsGoneWithAllInItWhenItsOwnEntryWasNotSynced() {
+    void losesDirectoryWhoseEntryWasNotSynced() {
         var child = HOME.resolve("p");
         disk.createDirectories(child);
         disk.create(child.resolve("f")).close();
@@ -141,7 +141,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void entriesSurviveIndependentlyAndARenameAsAWhole() {
+    void entriesSurviveIndependentlyAndRenameIsAtomic() {
         disk.create(FILE).close();
         disk.syncDirectory(HOME);
         disk.rename(FILE, HOME.resolve("g"));
@@ -184,7 +184,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aCopyAfterACrashDoesNotWriteIntoItsOrigin() {
+    void crashedCopyIsIndependentOfOriginal() {
         durableFile(SECTOR, 1);
         var after = disk.crashed(CrashPolicy.none());
         try (var file = after.open(FILE)) {
@@ -222,15 +222,15 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aFailedFlushLosesTheBytesAndTheNextOneSaysOk() {
+    void failedFlushLosesBytesAndNextFlushSucceeds() {
         var file = durableFile(SECTOR, 1);
         file.write(0, filled(SECTOR, 2));
         var flushes = new int[1];
         disk.inject(
                 operation ->
                         operation.kind() == DiskOperation.Kind.FLUSH && flushes[0]++ == 0
-                                ? new Fault.IoError()
-                                : new Fault.None());
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
         assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFailedException.class);
         file.flush();
 
@@ -240,13 +240,13 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void changesOnlyBitsThatStableStorageHas() {
+    void corruptsOnlyDurableBytes() {
         var file = durableFile(2 * SECTOR, 1);
         var mapped = file.map(2 * SECTOR);
         file.write(SECTOR, filled(SECTOR, 2));
 
-        assertThat(disk.rot(FILE, SECTOR, 4)).isFalse();
-        assertThat(disk.rot(FILE, 7, 4)).isTrue();
+        assertThat(disk.corrupt(FILE, SECTOR, 4)).isFalse();
+        assertThat(disk.corrupt(FILE, 7, 4)).isTrue();
 
         assertThat(content(disk, FILE)[7]).isEqualTo((byte) 5);
         assertThat(mapped.slice(7, 1).get(0)).isEqualTo((byte) 5);
@@ -255,17 +255,17 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void tearsLosesAndMisdirectsWritesOnOrder() {
+    void injectsTornLostAndMisdirectedWrites() {
         var file = durableFile(4 * SECTOR, 1);
-        onWrites(new Fault.Torn(SECTOR + 7));
+        onWrites(new DiskFault.TornWrite(SECTOR + 7));
         assertThatThrownBy(() -> file.write(0, filled(2 * SECTOR, 2)))
                 .isInstanceOf(LogException.DiskFailedException.class);
         assertThat(content(disk, FILE)[SECTOR + 6]).isEqualTo((byte) 2);
         assertThat(content(disk, FILE)[SECTOR + 7]).isEqualTo((byte) 1);
 
-        onWrites(new Fault.Lost());
+        onWrites(new DiskFault.LostWrite());
         file.write(2 * SECTOR, filled(SECTOR, 3));
-        onWrites(new Fault.Misdirected(-SECTOR));
+        onWrites(new DiskFault.MisdirectedWrite(-SECTOR));
         file.write(3 * SECTOR, filled(SECTOR, 4));
         file.flush();
 
@@ -277,7 +277,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void isFullWhenItsBudgetIsUsed() {
+    void reportsDiskFullAtCapacity() {
         var file = durableFile(SECTOR, 1);
         disk.limitTo(3 * SECTOR);
         assertThat(disk.usableBytes(HOME)).isEqualTo(2 * SECTOR);
@@ -307,10 +307,12 @@ class SimulatedDiskTest {
         assertThat(content(disk.crashed(CrashPolicy.all()), FILE)).isEmpty();
     }
 
-    private void onWrites(Fault fault) {
+    private void onWrites(DiskFault fault) {
         disk.inject(
                 operation ->
-                        operation.kind() == DiskOperation.Kind.WRITE ? fault : new Fault.None());
+                        operation.kind() == DiskOperation.Kind.WRITE
+                                ? fault
+                                : new DiskFault.None());
     }
 
     private DiskFile durableFile(int bytes, int value) {

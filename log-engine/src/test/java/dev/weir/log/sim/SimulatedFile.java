@@ -3,7 +3,7 @@ package dev.weir.log.sim;
 
 import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
-import dev.weir.log.disk.FileBounds;
+import dev.weir.log.disk.FileBoundsChecks;
 import dev.weir.log.disk.MappedBytes;
 
 import java.io.IOException;
@@ -17,10 +17,10 @@ final class SimulatedFile implements DiskFile {
 
     private final SimulatedDisk disk;
     private final Path path;
-    private final FileNode node;
+    private final FileInode node;
     private boolean closed;
 
-    SimulatedFile(SimulatedDisk disk, Path path, FileNode node) {
+    SimulatedFile(SimulatedDisk disk, Path path, FileInode node) {
         this.disk = disk;
         this.path = path;
         this.node = node;
@@ -35,7 +35,7 @@ final class SimulatedFile implements DiskFile {
     @Override
     public long sizeBytes() {
         synchronized (disk) {
-            refuseWhenClosed();
+            checkOpen();
             return node.size();
         }
     }
@@ -43,8 +43,8 @@ final class SimulatedFile implements DiskFile {
     @Override
     public void allocate(long fromBytes, long toBytes) {
         synchronized (disk) {
-            refuseWhenClosed();
-            FileBounds.checkAllocate(path, fromBytes, toBytes, node.size());
+            checkOpen();
+            FileBoundsChecks.checkAllocate(path, fromBytes, toBytes, node.size());
             var growth = toBytes - fromBytes;
             disk.perform(
                     DiskOperation.Kind.ALLOCATE,
@@ -52,13 +52,15 @@ final class SimulatedFile implements DiskFile {
                     fromBytes,
                     growth,
                     fault -> {
-                        disk.take(path, growth);
+                        disk.checkCapacity(path, growth);
                         switch (fault) {
-                            case Fault.None _, Fault.Lost _, Fault.Misdirected _ ->
+                            case DiskFault.None _,
+                                    DiskFault.LostWrite _,
+                                    DiskFault.MisdirectedWrite _ ->
                                     node.resize(Math.toIntExact(toBytes));
-                            case Fault.IoError _ ->
+                            case DiskFault.IoError _ ->
                                     throw SimulatedDisk.ioError(path, DiskOperation.Kind.ALLOCATE);
-                            case Fault.Torn(var bytes) -> {
+                            case DiskFault.TornWrite(var bytes) -> {
                                 node.resize(Math.toIntExact(fromBytes + Math.min(bytes, growth)));
                                 throw SimulatedDisk.ioError(path, DiskOperation.Kind.ALLOCATE);
                             }
@@ -70,8 +72,8 @@ final class SimulatedFile implements DiskFile {
     @Override
     public void write(long position, ByteBuffer... sources) {
         synchronized (disk) {
-            refuseWhenClosed();
-            FileBounds.checkWrite(path, position, node.size());
+            checkOpen();
+            FileBoundsChecks.checkWrite(path, position, node.size());
             var bytes = gather(sources);
             disk.perform(
                     DiskOperation.Kind.WRITE,
@@ -79,13 +81,13 @@ final class SimulatedFile implements DiskFile {
                     position,
                     bytes.length,
                     fault -> {
-                        disk.take(path, position + bytes.length - node.size());
+                        disk.checkCapacity(path, position + bytes.length - node.size());
                         write(Math.toIntExact(position), bytes, fault);
                     });
         }
     }
 
-    private void write(int position, byte[] bytes, Fault fault) {
+    private void write(int position, byte[] bytes, DiskFault fault) {
         int end = position + bytes.length;
         for (int edge : new int[] {position, end}) {
             if (edge % PAGE_BYTES != 0 && node.unreadablePages.get(edge / PAGE_BYTES)) {
@@ -94,14 +96,14 @@ final class SimulatedFile implements DiskFile {
         }
         node.unreadablePages.clear(position / PAGE_BYTES, end / PAGE_BYTES);
         switch (fault) {
-            case Fault.None _ -> node.write(position, bytes);
-            case Fault.IoError _ -> throw SimulatedDisk.ioError(path, DiskOperation.Kind.WRITE);
-            case Fault.Torn(var count) -> {
+            case DiskFault.None _ -> node.write(position, bytes);
+            case DiskFault.IoError _ -> throw SimulatedDisk.ioError(path, DiskOperation.Kind.WRITE);
+            case DiskFault.TornWrite(var count) -> {
                 node.write(position, Arrays.copyOf(bytes, (int) Math.min(count, bytes.length)));
                 throw SimulatedDisk.ioError(path, DiskOperation.Kind.WRITE);
             }
-            case Fault.Lost _ -> node.writeLost(position, bytes);
-            case Fault.Misdirected(var delta) -> {
+            case DiskFault.LostWrite _ -> node.writeLost(position, bytes);
+            case DiskFault.MisdirectedWrite(var delta) -> {
                 node.writeLost(position, bytes);
                 node.writeDurableElsewhere(Math.toIntExact(position + delta), bytes);
             }
@@ -109,7 +111,7 @@ final class SimulatedFile implements DiskFile {
     }
 
     private static byte[] gather(ByteBuffer... sources) {
-        var bytes = new byte[Math.toIntExact(FileBounds.remaining(sources))];
+        var bytes = new byte[Math.toIntExact(FileBoundsChecks.remaining(sources))];
         var at = 0;
         for (var source : sources) {
             var count = source.remaining();
@@ -122,8 +124,8 @@ final class SimulatedFile implements DiskFile {
     @Override
     public int read(long position, ByteBuffer destination) {
         synchronized (disk) {
-            refuseWhenClosed();
-            FileBounds.checkRead(path, position);
+            checkOpen();
+            FileBoundsChecks.checkRead(path, position);
             int bad = node.unreadablePages.nextSetBit((int) (position / PAGE_BYTES));
             long end = Math.min(node.size(), position + destination.remaining());
             if (bad >= 0 && position < end && (long) bad * PAGE_BYTES < end) {
@@ -137,7 +139,7 @@ final class SimulatedFile implements DiskFile {
     @Override
     public void flush() {
         synchronized (disk) {
-            refuseWhenClosed();
+            checkOpen();
             disk.perform(
                     DiskOperation.Kind.FLUSH,
                     path,
@@ -145,12 +147,13 @@ final class SimulatedFile implements DiskFile {
                     0,
                     fault -> {
                         switch (fault) {
-                            case Fault.None _ -> node.flush();
-                            case Fault.IoError _, Fault.Torn _ -> {
-                                node.forgetUnsynced();
+                            case DiskFault.None _ -> node.flush();
+                            case DiskFault.IoError _, DiskFault.TornWrite _ -> {
+                                node.dropUnsynced();
                                 throw SimulatedDisk.ioError(path, DiskOperation.Kind.FLUSH);
                             }
-                            case Fault.Lost _, Fault.Misdirected _ -> node.forgetUnsynced();
+                            case DiskFault.LostWrite _, DiskFault.MisdirectedWrite _ ->
+                                    node.dropUnsynced();
                         }
                     });
         }
@@ -159,8 +162,8 @@ final class SimulatedFile implements DiskFile {
     @Override
     public void trimTo(long sizeBytes) {
         synchronized (disk) {
-            refuseWhenClosed();
-            FileBounds.checkTrim(path, sizeBytes, node.size());
+            checkOpen();
+            FileBoundsChecks.checkTrim(path, sizeBytes, node.size());
             disk.perform(
                     DiskOperation.Kind.TRIM,
                     path,
@@ -168,10 +171,10 @@ final class SimulatedFile implements DiskFile {
                     0,
                     fault -> {
                         switch (fault) {
-                            case Fault.None _ -> node.resize((int) sizeBytes);
-                            case Fault.IoError _, Fault.Torn _ ->
+                            case DiskFault.None _ -> node.resize((int) sizeBytes);
+                            case DiskFault.IoError _, DiskFault.TornWrite _ ->
                                     throw SimulatedDisk.ioError(path, DiskOperation.Kind.TRIM);
-                            case Fault.Lost _, Fault.Misdirected _ -> {}
+                            case DiskFault.LostWrite _, DiskFault.MisdirectedWrite _ -> {}
                         }
                     });
         }
@@ -180,9 +183,9 @@ final class SimulatedFile implements DiskFile {
     @Override
     public MappedBytes map(long bytes) {
         synchronized (disk) {
-            refuseWhenClosed();
-            FileBounds.checkMap(path, bytes, node.size());
-            return new View(node.map(Math.toIntExact(bytes)));
+            checkOpen();
+            FileBoundsChecks.checkMap(path, bytes, node.size());
+            return new SimulatedMapping(node.map(Math.toIntExact(bytes)));
         }
     }
 
@@ -196,20 +199,20 @@ final class SimulatedFile implements DiskFile {
         }
     }
 
-    private void refuseWhenClosed() {
-        disk.refuseWhenDead();
+    private void checkOpen() {
+        disk.checkNotCrashed();
         if (closed) {
             throw new LogException.LogClosedException(path);
         }
     }
 
     /// A heap copy that the file's writes reach too.
-    private final class View implements MappedBytes {
+    private final class SimulatedMapping implements MappedBytes {
 
         private final byte[] bytes;
         private boolean unmapped;
 
-        View(byte[] bytes) {
+        SimulatedMapping(byte[] bytes) {
             this.bytes = bytes;
         }
 
@@ -220,14 +223,14 @@ final class SimulatedFile implements DiskFile {
 
         @Override
         public ByteBuffer slice(long position, int length) {
-            refuseWhenUnmapped();
-            FileBounds.checkSlice(path, position, length, bytes.length);
+            checkMapped();
+            FileBoundsChecks.checkSlice(path, position, length, bytes.length);
             return ByteBuffer.wrap(bytes, (int) position, length).slice().asReadOnlyBuffer();
         }
 
         @Override
         public MemorySegment segment() {
-            refuseWhenUnmapped();
+            checkMapped();
             return MemorySegment.ofArray(bytes).asReadOnly();
         }
 
@@ -239,7 +242,7 @@ final class SimulatedFile implements DiskFile {
             }
         }
 
-        private void refuseWhenUnmapped() {
+        private void checkMapped() {
             synchronized (disk) {
                 if (unmapped) {
                     throw new IllegalStateException("unmapped: " + path);

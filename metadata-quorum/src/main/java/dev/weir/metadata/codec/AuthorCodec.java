@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
-import dev.weir.metadata.record.Author;
+import dev.weir.metadata.record.MetadataChangeAuthor;
 
 /// An author to its message and back.
 public final class AuthorCodec {
@@ -9,16 +9,17 @@ public final class AuthorCodec {
     private AuthorCodec() {}
 
     /// The message.
-    public static dev.weir.metadata.v1.Author encode(Author author) {
+    public static dev.weir.metadata.v1.Author encode(MetadataChangeAuthor author) {
         return dev.weir.metadata.v1.Author.newBuilder()
                 .setPrincipal(author.principal())
                 .setHost(author.host())
-                .setProtocol(author.door())
+                .setProtocol(author.protocol())
                 .build();
     }
 
     /// The author that a message stands for.
-    public static Author decode(dev.weir.metadata.v1.Author author) {
-        return new Author(author.getPrincipal(), author.getHost(), author.getProtocol());
+    public static MetadataChangeAuthor decode(dev.weir.metadata.v1.Author author) {
+        return new MetadataChangeAuthor(
+                author.getPrincipal(), author.getHost(), author.getProtocol());
     }
 }

@@ -16,7 +16,7 @@ public final class MetadataBatchCodec {
 
     private MetadataBatchCodec() {}
 
-    /// The batch's bytes; may be longer than [MetadataBatch#BYTES_MAX], which the proposer checks.
+    /// The batch's bytes; may be longer than [MetadataBatch#MAX_BYTES], which the proposer checks.
     public static byte[] encode(MetadataBatch batch) {
         var proto = Batch.newBuilder().setActivationId(batch.activationId()).setSeq(batch.seq());
         batch.records().forEach(record -> proto.addRecords(MetadataRecordCodec.encode(record)));
@@ -28,11 +28,11 @@ public final class MetadataBatchCodec {
     ///
     /// @throws dev.weir.metadata.UnknownRecordException if a record's type or version is unknown
     /// @throws MalformedMetadataException if the bytes are no batch, or more than
-    ///   [MetadataBatch#BYTES_MAX]
+    ///   [MetadataBatch#MAX_BYTES]
     public static MetadataBatch decode(byte[] bytes) {
-        if (bytes.length > MetadataBatch.BYTES_MAX) {
+        if (bytes.length > MetadataBatch.MAX_BYTES) {
             throw new MalformedMetadataException(
-                    "a batch of " + bytes.length + " bytes, at most " + MetadataBatch.BYTES_MAX);
+                    "a batch of " + bytes.length + " bytes, at most " + MetadataBatch.MAX_BYTES);
         }
         try {
             var proto = Batch.parseFrom(bytes);

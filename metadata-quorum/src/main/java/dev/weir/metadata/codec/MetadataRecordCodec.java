@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
-import static dev.weir.metadata.codec.ProtoValues.bytes;
+import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 
 import com.google.protobuf.MessageLite;
 
@@ -41,38 +41,42 @@ public final class MetadataRecordCodec {
         return switch (record) {
             case ControllerActivated(var term, var activationId) ->
                     envelope(
-                            RecordType.CONTROLLER_ACTIVATED,
+                            MetadataRecordType.CONTROLLER_ACTIVATED,
                             dev.weir.metadata.v1.ControllerActivated.newBuilder()
                                     .setTerm(term)
                                     .setActivationId(activationId)
                                     .build());
             case FeatureLevelSet(var feature, var level) ->
                     envelope(
-                            RecordType.FEATURE_LEVEL_SET,
+                            MetadataRecordType.FEATURE_LEVEL_SET,
                             dev.weir.metadata.v1.FeatureLevelSet.newBuilder()
                                     .setFeature(feature)
                                     .setLevel(level)
                                     .build());
             case TopicCreated(var topicId, var name) ->
                     envelope(
-                            RecordType.TOPIC_CREATED,
+                            MetadataRecordType.TOPIC_CREATED,
                             dev.weir.metadata.v1.TopicCreated.newBuilder()
                                     .setTopicId(bytes(topicId))
                                     .setName(name)
                                     .build());
             case TopicDeleted(var topicId) ->
                     envelope(
-                            RecordType.TOPIC_DELETED,
+                            MetadataRecordType.TOPIC_DELETED,
                             dev.weir.metadata.v1.TopicDeleted.newBuilder()
                                     .setTopicId(bytes(topicId))
                                     .build());
             case PartitionCreated created ->
-                    envelope(RecordType.PARTITION_CREATED, ProtoValues.proto(created));
+                    envelope(
+                            MetadataRecordType.PARTITION_CREATED,
+                            MetadataProtoConverter.proto(created));
             case PartitionChanged changed ->
-                    envelope(RecordType.PARTITION_CHANGED, ProtoValues.proto(changed));
+                    envelope(
+                            MetadataRecordType.PARTITION_CHANGED,
+                            MetadataProtoConverter.proto(changed));
             case ReplicaDirectoryChanged(var topicId, var partition, var nodeId, var directoryId) ->
                     envelope(
-                            RecordType.REPLICA_DIRECTORY_CHANGED,
+                            MetadataRecordType.REPLICA_DIRECTORY_CHANGED,
                             dev.weir.metadata.v1.ReplicaDirectoryChanged.newBuilder()
                                     .setTopicId(bytes(topicId))
                                     .setPartition(partition)
@@ -81,52 +85,56 @@ public final class MetadataRecordCodec {
                                     .build());
             case ConfigSet(var scope, var key, var value) ->
                     envelope(
-                            RecordType.CONFIG_SET,
+                            MetadataRecordType.CONFIG_SET,
                             dev.weir.metadata.v1.ConfigSet.newBuilder()
-                                    .setScope(ProtoValues.proto(scope))
+                                    .setScope(MetadataProtoConverter.proto(scope))
                                     .setKey(key)
                                     .setValue(value)
                                     .build());
             case ConfigRemoved(var scope, var key) ->
                     envelope(
-                            RecordType.CONFIG_REMOVED,
+                            MetadataRecordType.CONFIG_REMOVED,
                             dev.weir.metadata.v1.ConfigRemoved.newBuilder()
-                                    .setScope(ProtoValues.proto(scope))
+                                    .setScope(MetadataProtoConverter.proto(scope))
                                     .setKey(key)
                                     .build());
             case BrokerRegistered(var registration) ->
-                    envelope(RecordType.BROKER_REGISTERED, ProtoValues.proto(registration));
+                    envelope(
+                            MetadataRecordType.BROKER_REGISTERED,
+                            MetadataProtoConverter.proto(registration));
             case BrokerFenced(var nodeId, var number) ->
-                    envelope(RecordType.BROKER_FENCED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_FENCED, named(nodeId, number));
             case BrokerUnfenced(var nodeId, var number) ->
-                    envelope(RecordType.BROKER_UNFENCED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_UNFENCED, named(nodeId, number));
             case BrokerShutdownStarted(var nodeId, var number) ->
-                    envelope(RecordType.BROKER_SHUTDOWN_STARTED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_SHUTDOWN_STARTED, named(nodeId, number));
             case BrokerRemoved(var nodeId, var number) ->
-                    envelope(RecordType.BROKER_REMOVED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_REMOVED, named(nodeId, number));
             case DirectoryFailed(var nodeId, var directoryId) ->
                     envelope(
-                            RecordType.DIRECTORY_FAILED,
+                            MetadataRecordType.DIRECTORY_FAILED,
                             DirectoryRef.newBuilder()
                                     .setNodeId(nodeId)
                                     .setDirectoryId(bytes(directoryId))
                                     .build());
             case DirectoryRestored(var nodeId, var directoryId) ->
                     envelope(
-                            RecordType.DIRECTORY_RESTORED,
+                            MetadataRecordType.DIRECTORY_RESTORED,
                             DirectoryRef.newBuilder()
                                     .setNodeId(nodeId)
                                     .setDirectoryId(bytes(directoryId))
                                     .build());
             case ProducerIdsAllocated(var firstProducerId, var count) ->
                     envelope(
-                            RecordType.PRODUCER_IDS_ALLOCATED,
+                            MetadataRecordType.PRODUCER_IDS_ALLOCATED,
                             dev.weir.metadata.v1.ProducerIdsAllocated.newBuilder()
                                     .setFirstProducerId(firstProducerId)
                                     .setCount(count)
                                     .build());
             case RecordsDeleted deletion ->
-                    envelope(RecordType.RECORDS_DELETED, ProtoValues.proto(deletion));
+                    envelope(
+                            MetadataRecordType.RECORDS_DELETED,
+                            MetadataProtoConverter.proto(deletion));
         };
     }
 
@@ -135,14 +143,15 @@ public final class MetadataRecordCodec {
     /// @throws dev.weir.metadata.UnknownRecordException if its type or version is unknown
     /// @throws dev.weir.metadata.MalformedMetadataException if its body is not one of that type
     public static MetadataRecord decode(Envelope envelope) {
-        return RecordDecoder.decode(
-                RecordType.of(envelope.getType(), envelope.getVersion()), envelope.getBody());
+        return MetadataRecordDecoder.decode(
+                MetadataRecordType.of(envelope.getType(), envelope.getVersion()),
+                envelope.getBody());
     }
 
-    private static Envelope envelope(RecordType type, MessageLite body) {
+    private static Envelope envelope(MetadataRecordType type, MessageLite body) {
         return Envelope.newBuilder()
                 .setType(type.id())
-                .setVersion(RecordType.VERSION)
+                .setVersion(MetadataRecordType.VERSION)
                 .setBody(body.toByteString())
                 .build();
     }

@@ -23,7 +23,7 @@ public record ConfigKey(
         Set<Level> levels,
         String doc) {
 
-    private static final int FORM_LENGTH_MAX = 4_096;
+    private static final int MAX_TEXT_LENGTH = 4_096;
 
     /// Where a value can be set, the strongest first.
     public enum Level {
@@ -50,14 +50,14 @@ public record ConfigKey(
 
         /// One of a few words.
         ///
-        /// @param words the words
-        record Choice(List<String> words) implements Type {}
+        /// @param values the words
+        record Choice(List<String> values) implements Type {}
 
         /// Text of a certain form.
         ///
         /// @param pattern a regular expression that all of it matches; must not backtrack far
-        /// @param words the form, for people
-        record Form(String pattern, String words) implements Type {}
+        /// @param description the form, for people
+        record Regex(String pattern, String description) implements Type {}
     }
 
     /// Copies the levels.
@@ -68,12 +68,12 @@ public record ConfigKey(
     /// Why `text` is no value of this key.
     ///
     /// @return what it would have to be; empty if it is fine
-    public Optional<String> problem(String text) {
-        return isValid(text) ? Optional.empty() : Optional.of("it is not " + range());
+    public Optional<String> validate(String text) {
+        return isValid(text) ? Optional.empty() : Optional.of("it is not " + describeValidValues());
     }
 
     /// The values there are, for people.
-    public String range() {
+    public String describeValidValues() {
         return switch (type) {
             case Type.WholeNumber(var min, var max) ->
                     "a whole number in "
@@ -84,7 +84,7 @@ public record ConfigKey(
                     words.size() == 1
                             ? words.getFirst() + ", the only one that Weir has"
                             : "one of " + String.join(", ", words);
-            case Type.Form(_, var words) -> words;
+            case Type.Regex(_, var words) -> words;
         };
     }
 
@@ -99,8 +99,8 @@ public record ConfigKey(
                 }
             }
             case Type.Choice(var words) -> words.contains(text);
-            case Type.Form(var pattern, _) ->
-                    text.length() <= FORM_LENGTH_MAX && text.matches(pattern);
+            case Type.Regex(var pattern, _) ->
+                    text.length() <= MAX_TEXT_LENGTH && text.matches(pattern);
         };
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
-import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.common.ConfigScope;
 
 import java.util.Collection;
 import java.util.Collections;
@@ -30,13 +30,13 @@ public final class ConfigKeys {
 
     private static final int MIB = 1024 * 1024;
     private static final long DAY_MS = 24 * 60 * 60 * 1000L;
-    private static final int VALUE_SHOWN_MAX = 64;
+    private static final int MAX_DISPLAYED_LENGTH = 64;
 
     /// The controller does not see files and must not see two answers: topic or cluster only.
-    private static final Set<ConfigKey.Level> AGREED =
+    private static final Set<ConfigKey.Level> TOPIC_OR_CLUSTER =
             Set.of(ConfigKey.Level.TOPIC, ConfigKey.Level.CLUSTER);
 
-    private static final Set<ConfigKey.Level> EVERYWHERE =
+    private static final Set<ConfigKey.Level> ALL_TOPIC_LEVELS =
             Set.of(
                     ConfigKey.Level.TOPIC,
                     ConfigKey.Level.BROKER,
@@ -51,7 +51,7 @@ public final class ConfigKeys {
                     "",
                     FSYNC,
                     false,
-                    AGREED,
+                    TOPIC_OR_CLUSTER,
                     "What an acknowledgement of `acks=all` promises: `fsync`, the records are on"
                             + " stable storage of every in-sync replica; `replicated`, they are in"
                             + " its page cache.");
@@ -76,7 +76,7 @@ public final class ConfigKeys {
                     "",
                     "replication factor / 2 + 1",
                     true,
-                    AGREED,
+                    TOPIC_OR_CLUSTER,
                     "How many replicas, the leader included, must be in sync for `acks=all` to be"
                             + " taken. More than the replication factor counts as the replication"
                             + " factor.");
@@ -89,7 +89,7 @@ public final class ConfigKeys {
                     "bytes",
                     Integer.toString(256 * MIB),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "A segment of the log is closed before it would grow beyond this.");
 
     /// Where a segment ends by age.
@@ -100,7 +100,7 @@ public final class ConfigKeys {
                     "ms",
                     Long.toString(7 * DAY_MS),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "A segment of the log is closed this long after its first record, at the next"
                             + " append.");
 
@@ -108,13 +108,13 @@ public final class ConfigKeys {
     public static final ConfigKey CLEANUP_POLICY =
             new ConfigKey(
                     "cleanup.policy",
-                    new ConfigKey.Type.Form(
+                    new ConfigKey.Type.Regex(
                             "(delete(,compact)?|compact(,delete)?)?",
                             "delete, compact, both separated by a comma, or empty"),
                     "",
                     DELETE,
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "`delete`: whole segments are removed by `retention.ms` and `retention.bytes`;"
                         + " `compact`: of the records of a key only the last one is kept; or both."
                         + " If it is empty, all records are kept. A compacted topic rejects records"
@@ -128,7 +128,7 @@ public final class ConfigKeys {
                     "ms",
                     Long.toString(DAY_MS),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "In a compacted topic, how long a record without a value, which deletes its"
                         + " key, stays after everything before it was compacted. A lower value"
                         + " applies without a preview: a consumer that lags by more than this can"
@@ -142,7 +142,7 @@ public final class ConfigKeys {
                     "ms",
                     "0",
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "Records younger than this are not compacted.");
 
     /// Bounds how long records wait for compaction (KIP-354).
@@ -153,7 +153,7 @@ public final class ConfigKeys {
                     "ms",
                     Long.toString(Long.MAX_VALUE),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "In a compacted topic, a segment is closed and compacted this long after its"
                         + " first record was appended, even if the partition is idle or little of"
                         + " it is new. Checked every 5 seconds. Must not be less than"
@@ -167,7 +167,7 @@ public final class ConfigKeys {
                     "ms",
                     Long.toString(7 * DAY_MS),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "A segment of the log is removed once its newest record is older than this; -1:"
                             + " never.");
 
@@ -179,7 +179,7 @@ public final class ConfigKeys {
                     "bytes",
                     "-1",
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "The oldest segment of a partition is removed while the others hold at least"
                             + " this much; -1: never. Of each partition, on each replica.");
 
@@ -191,7 +191,7 @@ public final class ConfigKeys {
                     "bytes",
                     "4096",
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "Bytes of log between two entries of a segment's index.");
 
     /// Selects the source of record timestamps (KIP-32).
@@ -202,7 +202,7 @@ public final class ConfigKeys {
                     "",
                     "CreateTime",
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "`CreateTime`: records keep the timestamps that their producer set."
                             + " `LogAppendTime`: the leader replaces them with its own time when it"
                             + " appends them, and the limits on producer timestamps do not apply.");
@@ -215,7 +215,7 @@ public final class ConfigKeys {
                     "ms",
                     Long.toString(60 * 60 * 1000L),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "Records whose timestamp lies further ahead of the broker's clock are"
                             + " refused.");
 
@@ -227,7 +227,7 @@ public final class ConfigKeys {
                     "ms",
                     Long.toString(Long.MAX_VALUE),
                     false,
-                    EVERYWHERE,
+                    ALL_TOPIC_LEVELS,
                     "Batches with a record that lies further behind the broker's clock are refused."
                         + " With the value of `retention.ms` nothing is acknowledged that retention"
                         + " would remove at once.");
@@ -330,29 +330,29 @@ public final class ConfigKeys {
     }
 
     /// Kafka's keys that are only kept: they can be set and read, and nothing obeys them.
-    public static Collection<ConfigKey> kept() {
-        return KeptKeys.all();
+    public static Collection<ConfigKey> ignored() {
+        return IgnoredKafkaConfigs.all();
     }
 
-    /// Whether a key is one of [#kept].
-    public static boolean isKept(String name) {
-        return KeptKeys.key(name).isPresent();
+    /// Whether a key is one of [#ignored].
+    public static boolean isIgnored(String name) {
+        return IgnoredKafkaConfigs.key(name).isPresent();
     }
 
     /// Whether a key can be set for a topic.
-    public static boolean isOfTopics(ConfigKey key) {
+    public static boolean isTopicLevel(ConfigKey key) {
         return key.levels().contains(ConfigKey.Level.TOPIC);
     }
 
     /// The key of that name, be it obeyed or only kept.
     public static Optional<ConfigKey> key(String name) {
-        return Optional.ofNullable(BY_NAME.get(name)).or(() -> KeptKeys.key(name));
+        return Optional.ofNullable(BY_NAME.get(name)).or(() -> IgnoredKafkaConfigs.key(name));
     }
 
     /// Why `value` cannot be set for `key` at `scope`; the controller's configuration rules.
     ///
     /// @return one sentence; empty if it can
-    public static Optional<String> problem(ConfigScope scope, String key, String value) {
+    public static Optional<String> validate(ConfigScope scope, String key, String value) {
         var level =
                 switch (scope) {
                     case ConfigScope.Cluster _ -> ConfigKey.Level.CLUSTER;
@@ -360,31 +360,31 @@ public final class ConfigKeys {
                     case ConfigScope.Topic _ -> ConfigKey.Level.TOPIC;
                     case ConfigScope.Group _ -> ConfigKey.Level.GROUP;
                 };
-        return problem(level, key, value);
+        return validate(level, key, value);
     }
 
     /// Why `value` cannot be set for `key` at `level`.
     ///
     /// @return one sentence; empty if it can
-    public static Optional<String> problem(ConfigKey.Level level, String key, String value) {
+    public static Optional<String> validate(ConfigKey.Level level, String key, String value) {
         var found = key(key).or(() -> GroupConfigKeys.key(key));
         if (found.isEmpty()) {
-            var near = NearestName.of(key, BY_NAME.keySet());
+            var suggestion = NameSuggester.suggest(key, BY_NAME.keySet());
             return Optional.of(
                     "there is no configuration key '"
-                            + shown(key)
+                            + sanitize(key)
                             + "'"
-                            + near.map(name -> ", did you mean " + name + "?").orElse(""));
+                            + suggestion.map(name -> ", did you mean " + name + "?").orElse(""));
         }
         var known = found.get();
         if (!known.levels().contains(level)) {
-            return Optional.of(key + " cannot be set for a " + word(level));
+            return Optional.of(key + " cannot be set for a " + levelName(level));
         }
-        return known.problem(value)
-                .map(problem -> key + " cannot be '" + shown(value) + "': " + problem);
+        return known.validate(value)
+                .map(error -> key + " cannot be '" + sanitize(value) + "': " + error);
     }
 
-    private static String word(ConfigKey.Level level) {
+    private static String levelName(ConfigKey.Level level) {
         return switch (level) {
             case TOPIC -> "topic";
             case GROUP -> "group";
@@ -395,11 +395,11 @@ public final class ConfigKeys {
     }
 
     /// Untrusted text for a message: short, and without what a terminal or a log might obey.
-    private static String shown(String text) {
-        var shown = new StringBuilder();
+    private static String sanitize(String text) {
+        var sanitized = new StringBuilder();
         text.codePoints()
-                .limit(VALUE_SHOWN_MAX)
-                .forEach(c -> shown.appendCodePoint(Character.isISOControl(c) ? '?' : c));
-        return text.length() > VALUE_SHOWN_MAX ? shown + "..." : shown.toString();
+                .limit(MAX_DISPLAYED_LENGTH)
+                .forEach(c -> sanitized.appendCodePoint(Character.isISOControl(c) ? '?' : c));
+        return text.length() > MAX_DISPLAYED_LENGTH ? sanitized + "..." : sanitized.toString();
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
-import dev.weir.metadata.name.ConfigScope;
 
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +38,7 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
     ///
     /// @param value in text form
     /// @param source where it comes from
-    public record Resolved(String value, Source source) {
+    public record ResolvedValue(String value, Source source) {
 
         /// The value of a key whose type is a number.
         public long number() {
@@ -61,33 +61,34 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
     /// @param key what is asked for
     /// @param topicId the topic
     /// @param replicationFactor its replicas, for defaults that depend on them
-    public Resolved forTopic(ConfigKey key, UUID topicId, int replicationFactor) {
+    public ResolvedValue forTopic(ConfigKey key, UUID topicId, int replicationFactor) {
         var resolved = configured(key, topicId, replicationFactor);
         if (key.name().equals(ConfigKeys.DURABILITY.name())
                 && !resolved.value().equals(ConfigKeys.FSYNC)
-                && TopicRules.flushesEveryRecord(configs(), topicId)) {
+                && TopicReplicationConfig.flushesEveryRecord(configs(), topicId)) {
             // The source is TOPIC only if the topic has a value that a client can remove.
-            return new Resolved(
+            return new ResolvedValue(
                     ConfigKeys.FSYNC,
                     resolved.source() == Source.TOPIC ? Source.TOPIC : Source.DEFAULT);
         }
         return resolved;
     }
 
-    private Resolved configured(ConfigKey key, UUID topicId, int replicationFactor) {
+    private ResolvedValue configured(ConfigKey key, UUID topicId, int replicationFactor) {
         var resolved =
-                own(new ConfigScope.Topic(topicId), key, Source.TOPIC)
+                explicitValue(new ConfigScope.Topic(topicId), key, Source.TOPIC)
                         .orElseGet(() -> inherited(key));
         return key.isDefaultDerived() && resolved.source() == Source.DEFAULT
-                ? new Resolved(
-                        Integer.toString(TopicRules.defaultMinInsync(replicationFactor)),
+                ? new ResolvedValue(
+                        Integer.toString(
+                                TopicReplicationConfig.defaultMinInsync(replicationFactor)),
                         Source.DEFAULT)
                 : resolved;
     }
 
     /// Returns the value of a topic that does not set `key`. Any replica can become the leader, so
     /// if brokers have different values, the [TopicDefaults#safer] one applies to all of them.
-    public Resolved inherited(ConfigKey key) {
+    public ResolvedValue inherited(ConfigKey key) {
         var cluster = forCluster(key);
         if (!key.levels().contains(ConfigKey.Level.BROKER)) {
             return cluster;
@@ -95,39 +96,42 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
         String safest = null;
         boolean isClusterValueUsed = false;
         for (var broker : image.brokers().all()) {
-            var own = configs().own(new ConfigScope.Broker(broker.nodeId()), key.name());
-            isClusterValueUsed |= own.isEmpty();
-            var value = own.orElse(cluster.value());
+            var explicit =
+                    configs().explicitValue(new ConfigScope.Broker(broker.nodeId()), key.name());
+            isClusterValueUsed |= explicit.isEmpty();
+            var value = explicit.orElse(cluster.value());
             safest = safest == null ? value : TopicDefaults.safer(key, safest, value);
         }
         return safest == null || (isClusterValueUsed && safest.equals(cluster.value()))
                 ? cluster
-                : new Resolved(safest, Source.BROKER);
+                : new ResolvedValue(safest, Source.BROKER);
     }
 
     /// Returns a group's own value of one of the [GroupConfigKeys], or else the default.
-    public Resolved forGroup(ConfigKey key, String group) {
-        return own(new ConfigScope.Group(group), key, Source.GROUP)
-                .orElseGet(() -> new Resolved(key.defaultText(), Source.DEFAULT));
+    public ResolvedValue forGroup(ConfigKey key, String group) {
+        return explicitValue(new ConfigScope.Group(group), key, Source.GROUP)
+                .orElseGet(() -> new ResolvedValue(key.defaultText(), Source.DEFAULT));
     }
 
     /// Returns the value that is set for this broker, or else the cluster's.
-    public Resolved forBroker(ConfigKey key) {
-        return own(new ConfigScope.Broker(nodeId), key, Source.BROKER)
+    public ResolvedValue forBroker(ConfigKey key) {
+        return explicitValue(new ConfigScope.Broker(nodeId), key, Source.BROKER)
                 .orElseGet(() -> forCluster(key));
     }
 
     /// Returns the cluster's value, which applies unless a topic or broker overrides it.
-    public Resolved forCluster(ConfigKey key) {
-        return own(new ConfigScope.Cluster(), key, Source.CLUSTER)
+    public ResolvedValue forCluster(ConfigKey key) {
+        return explicitValue(new ConfigScope.Cluster(), key, Source.CLUSTER)
                 .or(
                         () ->
                                 TopicDefaults.value(image, key, file)
-                                        .map(value -> new Resolved(value, Source.FILE)))
-                .orElseGet(() -> new Resolved(key.defaultText(), Source.DEFAULT));
+                                        .map(value -> new ResolvedValue(value, Source.FILE)))
+                .orElseGet(() -> new ResolvedValue(key.defaultText(), Source.DEFAULT));
     }
 
-    private Optional<Resolved> own(ConfigScope scope, ConfigKey key, Source source) {
-        return configs().own(scope, key.name()).map(value -> new Resolved(value, source));
+    private Optional<ResolvedValue> explicitValue(ConfigScope scope, ConfigKey key, Source source) {
+        return configs()
+                .explicitValue(scope, key.name())
+                .map(value -> new ResolvedValue(value, source));
     }
 }

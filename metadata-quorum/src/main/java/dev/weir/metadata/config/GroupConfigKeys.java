@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ConfigsImage;
-import dev.weir.metadata.name.ConfigScope;
 
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +16,7 @@ import java.util.SortedMap;
 /// have no effect, because Weir has no such groups.
 public final class GroupConfigKeys {
     /// The number of groups that may have values of their own.
-    private static final int GROUPS_MAX = 10_000;
+    private static final int MAX_GROUPS = 10_000;
 
     private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";
 
@@ -57,7 +57,7 @@ public final class GroupConfigKeys {
                     unused("share.assignment.interval.ms", 0, 1_000),
                     unused(
                             "share.auto.offset.reset",
-                            new ConfigKey.Type.Form(
+                            new ConfigKey.Type.Regex(
                                     "latest|earliest|by_duration:P[0-9DTHMS.]{1,40}",
                                     "latest, earliest or by_duration:PnDTnHnMnS"),
                             "latest"),
@@ -83,24 +83,24 @@ public final class GroupConfigKeys {
 
     private GroupConfigKeys() {}
 
-    private static ConfigKey number(String name, int min, int max, int byDefault, String doc) {
+    private static ConfigKey number(String name, int min, int max, int defaultValue, String doc) {
         return new ConfigKey(
                 name,
                 new ConfigKey.Type.WholeNumber(min, max),
                 name.endsWith(".ms") ? "ms" : "",
-                Integer.toString(byDefault),
+                Integer.toString(defaultValue),
                 false,
                 Set.of(ConfigKey.Level.GROUP),
                 doc);
     }
 
-    private static ConfigKey unused(String name, int min, int byDefault) {
-        return number(name, min, Integer.MAX_VALUE, byDefault, UNUSED);
+    private static ConfigKey unused(String name, int min, int defaultValue) {
+        return number(name, min, Integer.MAX_VALUE, defaultValue, UNUSED);
     }
 
-    private static ConfigKey unused(String name, ConfigKey.Type type, String byDefault) {
+    private static ConfigKey unused(String name, ConfigKey.Type type, String defaultValue) {
         return new ConfigKey(
-                name, type, "", byDefault, false, Set.of(ConfigKey.Level.GROUP), UNUSED);
+                name, type, "", defaultValue, false, Set.of(ConfigKey.Level.GROUP), UNUSED);
     }
 
     /// Returns all keys, starting with those that take effect.
@@ -117,16 +117,16 @@ public final class GroupConfigKeys {
     ///
     /// @param changes by key; an empty value deletes the group's own
     /// @return why the changes cannot be applied; empty if they can
-    public static Optional<String> conflict(
+    public static Optional<String> findConflict(
             ConfigsImage configs,
             ConfigScope.Group group,
             SortedMap<String, Optional<String>> changes) {
         boolean isAdded =
                 configs.of(group).isEmpty()
                         && changes.values().stream().anyMatch(Optional::isPresent);
-        if (isAdded && configs.groups().size() >= GROUPS_MAX) {
+        if (isAdded && configs.groups().size() >= MAX_GROUPS) {
             return Optional.of(
-                    GROUPS_MAX
+                    MAX_GROUPS
                             + " groups already have a configuration; delete the values of groups"
                             + " that are no longer used");
         }
@@ -148,7 +148,7 @@ public final class GroupConfigKeys {
             ConfigsImage configs,
             ConfigScope group,
             SortedMap<String, Optional<String>> changes) {
-        var value = changes.getOrDefault(key.name(), configs.own(group, key.name()));
+        var value = changes.getOrDefault(key.name(), configs.explicitValue(group, key.name()));
         return Long.parseLong(value.orElse(key.defaultText()));
     }
 }

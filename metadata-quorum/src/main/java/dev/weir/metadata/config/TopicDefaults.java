@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.ConfigScope;
 
 import java.util.List;
 import java.util.Map;
@@ -60,13 +60,13 @@ public final class TopicDefaults {
 
     /// Returns the id of the metadata log, or empty before the first report.
     public static Optional<UUID> metadataId(ClusterImage image) {
-        return image.configs().own(CLUSTER, METADATA_ID).map(UUID::fromString);
+        return image.configs().explicitValue(CLUSTER, METADATA_ID).map(UUID::fromString);
     }
 
     /// Returns the founding nodes that have yet to report, or empty before the first report.
     public static Optional<List<Integer>> awaitedNodes(ClusterImage image) {
         return image.configs()
-                .own(CLUSTER, AWAITED_NODES)
+                .explicitValue(CLUSTER, AWAITED_NODES)
                 .map(
                         ids ->
                                 ids.isEmpty()
@@ -98,7 +98,7 @@ public final class TopicDefaults {
     /// nothing.
     static Optional<String> value(ClusterImage image, ConfigKey key, Map<String, String> ownFile) {
         if (unreportedBrokers(image).isEmpty()) {
-            return image.configs().own(CLUSTER, storedName(key));
+            return image.configs().explicitValue(CLUSTER, storedName(key));
         }
         var own = Optional.ofNullable(ownFile.get(key.name()));
         if (image.topics().idByName().isEmpty()) {
@@ -138,7 +138,7 @@ public final class TopicDefaults {
     public static boolean isSame(ConfigKey key, String first, String second) {
         return switch (key.type()) {
             case ConfigKey.Type.WholeNumber _ -> Long.parseLong(first) == Long.parseLong(second);
-            case ConfigKey.Type.Choice _, ConfigKey.Type.Form _ ->
+            case ConfigKey.Type.Choice _, ConfigKey.Type.Regex _ ->
                     Set.of(first.split(",")).equals(Set.of(second.split(",")));
         };
     }

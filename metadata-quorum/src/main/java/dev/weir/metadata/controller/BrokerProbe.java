@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.Endpoint;
 
 /// Finds out whether anything listens where a broker said it would.
 @FunctionalInterface

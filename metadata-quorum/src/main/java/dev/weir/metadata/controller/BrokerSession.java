@@ -10,7 +10,7 @@ import dev.weir.metadata.controller.core.Heartbeat;
 public interface BrokerSession extends AutoCloseable {
 
     /// The broker lives. Sent every 300 ms.
-    void heartbeat(Heartbeat beat);
+    void heartbeat(Heartbeat heartbeat);
 
     /// The stream ended, for whatever reason. Idempotent.
     @Override

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
-import dev.weir.metadata.controller.core.EndpointOccupant;
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.controller.core.IdentityProbeResult;
 
 /// Finds out which broker process listens on an internal endpoint.
 @FunctionalInterface
 public interface IdentityProbe {
 
     /// Probes the endpoint once. Called on a virtual thread, and may block for a few seconds.
-    /// Failures are reported as [EndpointOccupant.Unknown].
-    EndpointOccupant identify(Endpoint endpoint);
+    /// Failures are reported as [IdentityProbeResult.Unknown].
+    IdentityProbeResult identify(Endpoint endpoint);
 }

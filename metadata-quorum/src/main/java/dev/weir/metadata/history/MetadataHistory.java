@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.history;
 
-import dev.weir.metadata.image.PastChange;
+import dev.weir.metadata.image.MetadataHistoryEntry;
 
 import java.util.List;
 import java.util.Optional;
@@ -17,15 +17,16 @@ public interface MetadataHistory {
     ///
     /// @param offset metadata offset, at least 0; between two batches it means the earlier one
     /// @throws dev.weir.metadata.MetadataException the files cannot be read
-    ImageAt imageAt(long offset);
+    ImageLookupResult imageAt(long offset);
 
     /// What batches changed, the newest first.
     ///
     /// @param beforeOffset exclusive; `Long.MAX_VALUE` for the end
     /// @param max how many at most
-    /// @param words what a batch is to its reader; empty: nothing worth telling
+    /// @param mapper what a batch is to its reader; empty: nothing worth telling
     /// @throws dev.weir.metadata.MetadataException the files cannot be read
-    <T> List<T> changes(long beforeOffset, int max, Function<PastChange, Optional<T>> words);
+    <T> List<T> changes(
+            long beforeOffset, int max, Function<MetadataHistoryEntry, Optional<T>> mapper);
 
     /// Lowest offset that can be shown, inclusive.
     long earliestOffset();

@@ -27,12 +27,12 @@ final class MetaProperties {
     static final String FILE_NAME = "meta.properties";
 
     private static final String VERSION = "1";
-    private static final long FILE_BYTES_MAX = 4096;
+    private static final long MAX_FILE_BYTES = 4096;
     private static final int KEY_COUNT = 5;
 
     private MetaProperties() {}
 
-    static boolean isIn(Path directory) {
+    static boolean existsIn(Path directory) {
         return Files.exists(directory.resolve(FILE_NAME));
     }
 
@@ -76,8 +76,8 @@ final class MetaProperties {
 
     private static Properties load(Path file) {
         try {
-            if (Files.size(file) > FILE_BYTES_MAX) {
-                throw new QuorumException.Corrupt(file, "larger than " + FILE_BYTES_MAX);
+            if (Files.size(file) > MAX_FILE_BYTES) {
+                throw new QuorumException.Corrupt(file, "larger than " + MAX_FILE_BYTES);
             }
             var properties = new Properties();
             properties.load(new StringReader(Files.readString(file)));

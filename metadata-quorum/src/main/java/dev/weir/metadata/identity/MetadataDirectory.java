@@ -87,7 +87,7 @@ public final class MetadataDirectory implements AutoCloseable {
     /// @throws QuorumException.ForeignDirectory it names another node or cluster
     /// @throws QuorumException.DirectoryLocked another holder is alive
     public static MetadataDirectory open(Path path, int nodeId, @Nullable UUID clusterId) {
-        if (!MetaProperties.isIn(path)) {
+        if (!MetaProperties.existsIn(path)) {
             throw new QuorumException.NotFormatted(path);
         }
         var realPath = realPath(path);

@@ -28,7 +28,7 @@ import java.util.Optional;
 /// @param nextProducerId lowest producer id that was never given out
 public record ClusterImage(
         long offset,
-        Activation activation,
+        ControllerActivationState activation,
         PSortedMap<String, Integer> features,
         TopicsImage topics,
         BrokersImage brokers,
@@ -39,7 +39,7 @@ public record ClusterImage(
     public static final ClusterImage EMPTY =
             new ClusterImage(
                     0,
-                    Activation.NONE,
+                    ControllerActivationState.NONE,
                     TreePMap.empty(),
                     TopicsImage.EMPTY,
                     BrokersImage.EMPTY,
@@ -65,9 +65,9 @@ public record ClusterImage(
         }
         var next =
                 batch.isActivation()
-                        ? new Activation(term, batch.activationId(), 0)
-                        : new Activation(term, batch.activationId(), batch.seq());
-        var replay = new RecordReplay(this);
+                        ? new ControllerActivationState(term, batch.activationId(), 0)
+                        : new ControllerActivationState(term, batch.activationId(), batch.seq());
+        var replay = new ImageBuilder(this);
         batch.records().forEach(replay::replay);
         return new Applied(replay.image(index, next), replay.delta(index, batch.records()));
     }
@@ -77,7 +77,7 @@ public record ClusterImage(
     ///
     /// @throws IllegalStateException if a record contradicts the image
     public ClusterImage with(List<MetadataRecord> records) {
-        var replay = new RecordReplay(this);
+        var replay = new ImageBuilder(this);
         records.forEach(replay::replay);
         return replay.image(offset, activation);
     }

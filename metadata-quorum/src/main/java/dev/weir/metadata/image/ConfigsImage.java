@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.common.ConfigScope;
 
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -28,29 +28,29 @@ public record ConfigsImage(PSortedMap<ConfigScope, PSortedMap<String, String>> b
     ///
     /// @return empty if none of them sets `key`
     public Optional<String> resolve(UUID topicId, int nodeId, String key) {
-        return own(new ConfigScope.Topic(topicId), key)
-                .or(() -> own(new ConfigScope.Broker(nodeId), key))
-                .or(() -> own(new ConfigScope.Cluster(), key));
+        return explicitValue(new ConfigScope.Topic(topicId), key)
+                .or(() -> explicitValue(new ConfigScope.Broker(nodeId), key))
+                .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 
     /// The value that counts for a topic wherever a broker must not differ: topic, then cluster.
     ///
     /// @return empty if neither sets `key`
     public Optional<String> resolve(UUID topicId, String key) {
-        return own(new ConfigScope.Topic(topicId), key)
-                .or(() -> own(new ConfigScope.Cluster(), key));
+        return explicitValue(new ConfigScope.Topic(topicId), key)
+                .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 
     /// The value that counts for a broker: broker, then cluster.
     ///
     /// @return empty if neither sets `key`
     public Optional<String> resolve(int nodeId, String key) {
-        return own(new ConfigScope.Broker(nodeId), key)
-                .or(() -> own(new ConfigScope.Cluster(), key));
+        return explicitValue(new ConfigScope.Broker(nodeId), key)
+                .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 
     /// The value that `scope` itself sets for `key`.
-    public Optional<String> own(ConfigScope scope, String key) {
+    public Optional<String> explicitValue(ConfigScope scope, String key) {
         return Optional.ofNullable(of(scope).get(key));
     }
 

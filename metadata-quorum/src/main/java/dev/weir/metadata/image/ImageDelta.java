@@ -2,7 +2,7 @@
 package dev.weir.metadata.image;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.record.MetadataRecord;
 
 import java.util.List;

@@ -32,7 +32,7 @@ public final class ImageSnapshotCodec {
     private static final int CHUNK_BYTES = 64 * 1024;
 
     /// No frame that we write comes near; more is refused before it is allocated.
-    private static final int FRAME_BYTES_MAX = 1024 * 1024;
+    private static final int MAX_FRAME_BYTES = 1024 * 1024;
 
     private ImageSnapshotCodec() {}
 
@@ -41,26 +41,26 @@ public final class ImageSnapshotCodec {
     /// @throws IOException if `out` fails
     public static void write(ClusterImage image, OutputStream out) throws IOException {
         var writer = new FrameWriter(out);
-        writer.frame(SnapshotFrame.newBuilder().setHeader(header(image)).build());
+        writer.writeFrame(SnapshotFrame.newBuilder().setHeader(header(image)).build());
         var chunk = SnapshotChunk.newBuilder();
         var chunkBytes = 0;
         var recordCount = 0L;
-        for (var record : ImageRecords.of(image)) {
+        for (var record : ImageRecordGenerator.toRecords(image)) {
             var envelope = MetadataRecordCodec.encode(record);
             chunk.addRecords(envelope);
             recordCount++;
             chunkBytes += CodedOutputStream.computeMessageSizeNoTag(envelope);
             if (chunkBytes >= CHUNK_BYTES) {
-                writer.frame(SnapshotFrame.newBuilder().setChunk(chunk).build());
+                writer.writeFrame(SnapshotFrame.newBuilder().setChunk(chunk).build());
                 chunk.clear();
                 chunkBytes = 0;
             }
         }
         if (chunkBytes > 0) {
-            writer.frame(SnapshotFrame.newBuilder().setChunk(chunk).build());
+            writer.writeFrame(SnapshotFrame.newBuilder().setChunk(chunk).build());
         }
         var end = SnapshotEnd.newBuilder().setRecordCount(recordCount).setCrc(writer.crc());
-        writer.frame(SnapshotFrame.newBuilder().setEnd(end).build());
+        writer.writeFrame(SnapshotFrame.newBuilder().setEnd(end).build());
     }
 
     /// Reads what [#write] wrote, up to and including its end frame. Does not close `in`.
@@ -78,7 +78,7 @@ public final class ImageSnapshotCodec {
         if (header.getVersion() != VERSION) {
             throw new MalformedMetadataException("snapshot version " + header.getVersion());
         }
-        var replay = new RecordReplay(ClusterImage.EMPTY);
+        var replay = new ImageBuilder(ClusterImage.EMPTY);
         var recordCount = 0L;
         while (true) {
             var crc = reader.crc();
@@ -111,7 +111,7 @@ public final class ImageSnapshotCodec {
                 .build();
     }
 
-    private static void replay(RecordReplay replay, Envelope envelope) {
+    private static void replay(ImageBuilder replay, Envelope envelope) {
         MetadataRecord record = MetadataRecordCodec.decode(envelope);
         try {
             replay.replay(record);
@@ -128,9 +128,10 @@ public final class ImageSnapshotCodec {
         }
     }
 
-    private static ClusterImage image(SnapshotHeader header, RecordReplay replay) {
+    private static ClusterImage image(SnapshotHeader header, ImageBuilder replay) {
         var activation =
-                new Activation(header.getTerm(), header.getActivationId(), header.getLastSeq());
+                new ControllerActivationState(
+                        header.getTerm(), header.getActivationId(), header.getLastSeq());
         var image = replay.image(header.getOffset(), activation);
         if (header.getLastRegistrationNumber() < image.brokers().lastRegistrationNumber()) {
             throw new MalformedMetadataException(
@@ -156,7 +157,7 @@ public final class ImageSnapshotCodec {
             this.out = out;
         }
 
-        void frame(SnapshotFrame frame) throws IOException {
+        void writeFrame(SnapshotFrame frame) throws IOException {
             var bytes = frame.toByteArray();
             var length = ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array();
             out.write(length);
@@ -181,13 +182,13 @@ public final class ImageSnapshotCodec {
         }
 
         SnapshotFrame next() throws IOException {
-            var length = exactly(Integer.BYTES);
+            var length = readExactly(Integer.BYTES);
             var frameBytes = ByteBuffer.wrap(length).getInt();
-            if (frameBytes <= 0 || frameBytes > FRAME_BYTES_MAX) {
+            if (frameBytes <= 0 || frameBytes > MAX_FRAME_BYTES) {
                 throw new MalformedMetadataException(
                         "a snapshot frame of " + frameBytes + " bytes");
             }
-            var bytes = exactly(frameBytes);
+            var bytes = readExactly(frameBytes);
             crc.update(length);
             crc.update(bytes);
             try {
@@ -201,7 +202,7 @@ public final class ImageSnapshotCodec {
             return (int) crc.getValue();
         }
 
-        private byte[] exactly(int count) throws IOException {
+        private byte[] readExactly(int count) throws IOException {
             var bytes = in.readNBytes(count);
             if (bytes.length < count) {
                 throw new MalformedMetadataException(

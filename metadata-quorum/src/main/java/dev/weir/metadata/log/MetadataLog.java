@@ -12,15 +12,15 @@ public interface MetadataLog {
 
     /// Largest batch taken, in bytes. The replication limit is 1 MiB; half of it leaves room for
     /// framing and keeps one batch from filling a follower's window.
-    int BATCH_BYTES_MAX = 512 * 1024;
+    int MAX_BATCH_BYTES = 512 * 1024;
 
     /// Proposes one batch.
     ///
     /// May block the caller until the batch is in the leader's memory, never until it is on disk.
     ///
-    /// @param batch at most [#BATCH_BYTES_MAX]; not changed by anyone afterwards
+    /// @param batch at most [#MAX_BATCH_BYTES]; not changed by anyone afterwards
     /// @return completes, on any thread, when the outcome is known; never exceptionally. The stage
-    ///   completes after [LogListener#apply] of that entry returned on this node
+    ///   completes after [MetadataLogListener#apply] of that entry returned on this node
     CompletionStage<ProposalOutcome> propose(byte[] batch);
 
     /// @return the node id of the leader that this node believes in; empty while there is none. A

@@ -3,26 +3,26 @@ package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.controller.ControllerEventLoop;
 import dev.weir.metadata.controller.ControllerGateway;
-import dev.weir.metadata.controller.ControllerLoop;
 import dev.weir.metadata.controller.IdentityProbe;
-import dev.weir.metadata.controller.Rejection;
-import dev.weir.metadata.controller.RepeatedProbe;
+import dev.weir.metadata.controller.RejectedRegistration;
+import dev.weir.metadata.controller.RetryingBrokerProbe;
 import dev.weir.metadata.controller.TcpBrokerProbe;
-import dev.weir.metadata.controller.core.ConfigRules;
-import dev.weir.metadata.history.FileHistory;
-import dev.weir.metadata.history.HistoryLimits;
+import dev.weir.metadata.controller.core.ConfigValidator;
+import dev.weir.metadata.history.FileMetadataHistory;
+import dev.weir.metadata.history.HistoryRetention;
 import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.MetadataLog;
-import dev.weir.metadata.quorum.peer.VoterGate;
+import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
 import dev.weir.metadata.quorum.peer.VoterStateFile;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
-import dev.weir.metadata.watch.MetadataWatch;
-import dev.weir.metadata.watch.Subscription;
+import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.metadata.watch.ImageWatch;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,52 +46,56 @@ public final class MetadataQuorum implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataQuorum.class);
 
     private final MetadataDirectory directory;
-    private final FileHistory history;
+    private final FileMetadataHistory history;
     private final ImagePublisher publisher = new ImagePublisher();
-    private final ControllerLoop controller;
-    private final VoterGate gate;
+    private final ControllerEventLoop controller;
+    private final VoterAdmissionGate gate;
     private final RatisMetadataLog log;
-    private final QuorumWatch watch;
+    private final QuorumHealthMonitor monitor;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private MetadataQuorum(
             QuorumConfig config,
-            ConfigRules configRules,
+            ConfigValidator configValidator,
             HaltCallback halt,
             MetadataDirectory directory) {
         this.directory = directory;
         var tuning = config.tuning();
         var reserve =
-                DiskReserve.take(
+                MetadataDiskReserve.reserve(
                         directory.path(),
-                        tuning.diskFreeMinBytes(),
-                        DiskReserve.usableBytesOf(directory.path()));
-        var limits = new HistoryLimits(tuning.history().keepMs(), tuning.history().keepBytes());
-        history = FileHistory.open(directory.historyPath(), limits, System::currentTimeMillis);
-        history.damage()
+                        tuning.minFreeDiskBytes(),
+                        MetadataDiskReserve.usableBytesOf(directory.path()));
+        var limits =
+                new HistoryRetention(
+                        tuning.history().retentionMs(), tuning.history().retentionBytes());
+        history =
+                FileMetadataHistory.open(
+                        directory.historyPath(), limits, System::currentTimeMillis);
+        history.corruption()
                 .ifPresent(
-                        damage ->
+                        corruption ->
                                 LOG.warn(
                                         "the history of the metadata begins after a damaged file:"
                                                 + " {}",
-                                        damage));
+                                        corruption));
         controller =
-                new ControllerLoop(
+                new ControllerEventLoop(
                         tuning.controller(),
-                        configRules,
-                        new RepeatedProbe(new TcpBrokerProbe()),
+                        configValidator,
+                        new RetryingBrokerProbe(new TcpBrokerProbe()),
                         halt,
                         config.nodeId());
         // Before the start, which may apply more than its log held when we look.
         var appliedOffset = history.latestOffset();
         MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
         try {
-            gate = new VoterGate(directory, publisher::image, history::imageAt, halt);
+            gate = new VoterAdmissionGate(directory, publisher::image, history::imageAt, halt);
             log =
                     RatisMetadataLog.start(
                             config,
                             directory,
-                            new AppliedState(history, publisher, controller),
+                            new MetadataLoader(history, publisher, controller),
                             gate,
                             halt);
         } catch (RuntimeException e) {
@@ -100,7 +104,7 @@ public final class MetadataQuorum implements AutoCloseable {
             throw e;
         }
         try {
-            requireWholeLog(appliedOffset, log.isAlone());
+            requireCompleteLog(appliedOffset, log.isSoleVoter());
         } catch (RuntimeException e) {
             log.close();
             gate.close();
@@ -108,20 +112,20 @@ public final class MetadataQuorum implements AutoCloseable {
             history.close();
             throw e;
         }
-        controller.start(log, new RatisVoterSet(log, tuning.electionTimeoutMaxMs()));
-        watch = QuorumWatch.start(log, reserve, tuning.snapshots().intervalMs(), halt);
-        watchForOriginal(config);
+        controller.start(log, new RatisVoterSet(log, tuning.maxElectionTimeoutMs()));
+        monitor = QuorumHealthMonitor.start(log, reserve, tuning.snapshots().intervalMs(), halt);
+        watchForDuplicate(config);
     }
 
     /// Finds out whether the voter that `quorum.voters` lists under this node id is still running.
-    private void watchForOriginal(QuorumConfig config) {
+    private void watchForDuplicate(QuorumConfig config) {
         config.voters().stream()
                 .filter(voter -> voter.nodeId() == config.nodeId())
                 .filter(voter -> !voter.directoryId().equals(identity().directoryId()))
                 .findFirst()
                 .map(
                         voter ->
-                                PeerName.peer(
+                                RaftPeerIds.peer(
                                         voter.nodeId() + "-" + voter.directoryId(),
                                         voter.host(),
                                         voter.port()))
@@ -137,9 +141,9 @@ public final class MetadataQuorum implements AutoCloseable {
     /// What was applied here was in this node's log. A log that lost it has lost its votes as well.
     /// Among several voters an entry may be committed, and applied, before it is durable here, so
     /// that a power loss may take it; an empty log is not explained by that.
-    private void requireWholeLog(long appliedOffset, boolean isAlone) {
+    private void requireCompleteLog(long appliedOffset, boolean isSoleVoter) {
         var lastIndex = log.lastIndex();
-        var isLost = isAlone ? lastIndex < appliedOffset : lastIndex < 0;
+        var isLost = isSoleVoter ? lastIndex < appliedOffset : lastIndex < 0;
         if (!isLost && lastIndex < appliedOffset) {
             LOG.warn(
                     "the metadata log in {} ends at {}, and {} was applied here: what is missing"
@@ -178,12 +182,12 @@ public final class MetadataQuorum implements AutoCloseable {
     /// on return, and can be repeated after a crash.
     ///
     /// @param name the name of the new subdirectory; begins with `discarded-`
-    /// @param first runs before anything is moved, while the directory is locked
+    /// @param beforeMove runs before anything is moved, while the directory is locked
     /// @throws dev.weir.metadata.QuorumException the directory is in use, is not this node's, or
     ///   cannot be written
-    public static void discardLog(Path directory, int nodeId, String name, Runnable first) {
+    public static void discardLog(Path directory, int nodeId, String name, Runnable beforeMove) {
         try (var held = MetadataDirectory.open(directory, nodeId, null)) {
-            first.run();
+            beforeMove.run();
             var state = new VoterStateFile(directory);
             state.write(state.read().withoutLog());
             RaftGroupDirectory.moveLog(held, directory.resolve(name));
@@ -207,17 +211,17 @@ public final class MetadataQuorum implements AutoCloseable {
     /// follow once a leader is known, which [#imageAtLeast] and the gateway's answers show.
     ///
     /// @param config what to start; the directory must be formatted
-    /// @param configRules the configuration keys that exist
+    /// @param configValidator the configuration keys that exist
     /// @param halt called when this node must not go on
     /// @throws dev.weir.metadata.QuorumException one line for an operator: not formatted, wiped,
     ///   foreign, locked, port taken, damaged. The process should end
     public static MetadataQuorum start(
-            QuorumConfig config, ConfigRules configRules, HaltCallback halt) {
+            QuorumConfig config, ConfigValidator configValidator, HaltCallback halt) {
         var directory =
                 MetadataDirectory.open(config.directory(), config.nodeId(), config.clusterId());
         try {
             RaftGroupDirectory.check(directory);
-            return new MetadataQuorum(config, configRules, halt, directory);
+            return new MetadataQuorum(config, configValidator, halt, directory);
         } catch (RuntimeException e) {
             directory.close();
             throw e;
@@ -247,7 +251,7 @@ public final class MetadataQuorum implements AutoCloseable {
     }
 
     /// Tells `listener` the newest image, before this returns or just after, and then every change.
-    public Subscription subscribe(ImageListener listener) {
+    public ImageSubscription subscribe(ImageListener listener) {
         return publisher.subscribe(listener);
     }
 
@@ -255,9 +259,9 @@ public final class MetadataQuorum implements AutoCloseable {
     ///
     /// @param fromOffset the last offset that the reader has seen: the first event comes when this
     ///   node's image is at least that new, so that a resumed watch never goes back
-    /// @param signal called when [MetadataWatch#poll] may have something after it had nothing; on
-    ///   the apply thread, so it only enqueues
-    public MetadataWatch watch(OptionalLong fromOffset, Runnable signal) {
+    /// @param signal called when [ImageWatch#poll] may have something after it had nothing; on the
+    ///   apply thread, so it only enqueues
+    public ImageWatch watch(OptionalLong fromOffset, Runnable signal) {
         return publisher.watch(fromOffset, signal);
     }
 
@@ -291,22 +295,22 @@ public final class MetadataQuorum implements AutoCloseable {
     /// So does one whose heartbeats report that it is stuck in garbage collection.
     ///
     /// @param workAgeMs how long the oldest of that work has been waiting; asked by one thread
-    /// @param deafMs how long the threads that bring heartbeats have been standing still; asked by
-    ///   the controller's
-    public void watchWork(LongSupplier workAgeMs, LongSupplier deafMs) {
-        watch.countOn(workAgeMs, controller::toleratedWorkMs);
-        watch.handOverTo(controller::successors);
-        controller.hearsLate(deafMs);
+    /// @param networkStallMs how long the threads that bring heartbeats have been standing still;
+    ///   asked by the controller's
+    public void setStallSuppliers(LongSupplier workAgeMs, LongSupplier networkStallMs) {
+        monitor.setWorkAgeSuppliers(workAgeMs, controller::toleratedWorkMs);
+        monitor.setSuccessorSupplier(controller::successors);
+        controller.setNetworkStallSupplier(networkStallMs);
     }
 
     /// Sets how the controller finds out whether a registered process still runs when another one
     /// claims its node id or address.
-    public void identifyWith(IdentityProbe probe) {
-        controller.identifyWith(probe);
+    public void setIdentityProbe(IdentityProbe probe) {
+        controller.setIdentityProbe(probe);
     }
 
     /// Returns the registration that this node's controller last rejected as a duplicate.
-    public Optional<Rejection> lastRejection() {
+    public Optional<RejectedRegistration> lastRejection() {
         return controller.lastRejection();
     }
 
@@ -322,7 +326,7 @@ public final class MetadataQuorum implements AutoCloseable {
 
     /// Ids of the nodes that vote, as far as this node knows.
     public List<Integer> voters() {
-        return log.voters().stream().map(voter -> PeerName.nodeId(voter.getId())).toList();
+        return log.voters().stream().map(voter -> RaftPeerIds.nodeId(voter.getId())).toList();
     }
 
     /// What this node knows about the quorum right now.
@@ -339,13 +343,13 @@ public final class MetadataQuorum implements AutoCloseable {
     /// Returns why the checks against the other voters keep this one from taking part, in one line
     /// for an operator: its disk is stale, it is not at its quorum address, its log has diverged,
     /// no voter has a log, or a running voter has its node id. Does not block.
-    public Optional<String> admissionObstacle() {
-        return gate.obstacle();
+    public Optional<String> admissionBlocker() {
+        return gate.blocker();
     }
 
     /// Returns a line for an operator if a running voter has this node's id and another directory.
-    public Optional<String> duplicateObstacle() {
-        return gate.duplicates().obstacle();
+    public Optional<String> duplicateBlocker() {
+        return gate.duplicates().blocker();
     }
 
     /// Returns the host of a running process that has this voter's node id and another directory.
@@ -359,8 +363,8 @@ public final class MetadataQuorum implements AutoCloseable {
     }
 
     /// Returns whether this process has logged that its disk is an older copy.
-    public boolean hasLoggedOlderCopy() {
-        return gate.hasLoggedOlderCopy();
+    public boolean hasLoggedStaleDisk() {
+        return gate.hasLoggedStaleDisk();
     }
 
     /// Returns what differs, by the node id of each voter whose metadata log contradicts this
@@ -381,7 +385,7 @@ public final class MetadataQuorum implements AutoCloseable {
         if (!isClosed.compareAndSet(false, true)) {
             return;
         }
-        watch.close();
+        monitor.close();
         log.close();
         gate.close();
         controller.close();

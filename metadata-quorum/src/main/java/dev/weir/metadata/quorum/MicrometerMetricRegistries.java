@@ -31,9 +31,9 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
     private static final Map<String, MeterRegistry> ROUTES = new ConcurrentHashMap<>();
 
     /// Takes the meters of voters that nobody routed: an empty composite drops them.
-    private static final MeterRegistry NOWHERE = new CompositeMeterRegistry();
+    private static final MeterRegistry DISCARDING = new CompositeMeterRegistry();
 
-    private final Map<MetricRegistryInfo, Counted> registries = new HashMap<>();
+    private final Map<MetricRegistryInfo, RefCounted> registries = new HashMap<>();
 
     /// From now on meters of the voter `peerId` go to `meters`.
     static void route(String peerId, MeterRegistry meters) {
@@ -47,37 +47,37 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
 
     @Override
     public synchronized RatisMetricRegistry create(MetricRegistryInfo info) {
-        var counted =
+        var entry =
                 registries.computeIfAbsent(
                         info,
                         key ->
-                                new Counted(
+                                new RefCounted(
                                         new MicrometerMetricRegistry(
                                                 key, metersOf(key.getPrefix()))));
-        counted.users++;
-        return counted.registry;
+        entry.refCount++;
+        return entry.registry;
     }
 
     @Override
     public synchronized boolean remove(MetricRegistryInfo info) {
-        var counted = registries.get(info);
-        if (counted == null || --counted.users > 0) {
+        var entry = registries.get(info);
+        if (entry == null || --entry.refCount > 0) {
             return false;
         }
         registries.remove(info);
-        counted.registry.close();
+        entry.registry.close();
         return true;
     }
 
     @Override
     public synchronized void clear() {
-        registries.values().forEach(counted -> counted.registry.close());
+        registries.values().forEach(entry -> entry.registry.close());
         registries.clear();
     }
 
     @Override
     public synchronized Optional<RatisMetricRegistry> get(MetricRegistryInfo info) {
-        return Optional.ofNullable(registries.get(info)).map(counted -> counted.registry);
+        return Optional.ofNullable(registries.get(info)).map(entry -> entry.registry);
     }
 
     @Override
@@ -88,7 +88,7 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
     @Override
     public synchronized Collection<RatisMetricRegistry> getMetricRegistries() {
         List<RatisMetricRegistry> all = new ArrayList<>();
-        registries.values().forEach(counted -> all.add(counted.registry));
+        registries.values().forEach(entry -> all.add(entry.registry));
         return all;
     }
 
@@ -116,15 +116,15 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
                 }
             }
         }
-        return NOWHERE;
+        return DISCARDING;
     }
 
-    private static final class Counted {
+    private static final class RefCounted {
 
         private final MicrometerMetricRegistry registry;
-        private int users;
+        private int refCount;
 
-        private Counted(MicrometerMetricRegistry registry) {
+        private RefCounted(MicrometerMetricRegistry registry) {
             this.registry = registry;
         }
     }

@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 final class MicrometerMetricRegistry implements RatisMetricRegistry {
 
     /// `<nodeId>-<directoryId>_<name>`, for example of the time since a peer's last heartbeat.
-    private static final Pattern OF_PEER =
+    private static final Pattern PEER_METRIC_NAME =
             Pattern.compile("(\\d+-\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})_(.+)");
 
     private final MetricRegistryInfo info;
@@ -52,9 +52,9 @@ final class MicrometerMetricRegistry implements RatisMetricRegistry {
                         name,
                         key -> Timer.builder(meterName(key)).tags(tagsOf(key)).register(meters));
         return () -> {
-            var beganNs = System.nanoTime();
+            var startNs = System.nanoTime();
             return () -> {
-                var elapsedNs = System.nanoTime() - beganNs;
+                var elapsedNs = System.nanoTime() - startNs;
                 timer.record(elapsedNs, TimeUnit.NANOSECONDS);
                 return elapsedNs;
             };
@@ -112,12 +112,12 @@ final class MicrometerMetricRegistry implements RatisMetricRegistry {
     @Override
     public boolean remove(String name) {
         counters.remove(name);
-        var hadTimer = removed(timers.remove(name));
-        var hadGauge = removed(gauges.remove(name));
+        var hadTimer = removeMeter(timers.remove(name));
+        var hadGauge = removeMeter(gauges.remove(name));
         return hadTimer || hadGauge;
     }
 
-    private boolean removed(@Nullable Meter meter) {
+    private boolean removeMeter(@Nullable Meter meter) {
         if (meter == null) {
             return false;
         }
@@ -137,7 +137,7 @@ final class MicrometerMetricRegistry implements RatisMetricRegistry {
     }
 
     private String meterName(String name) {
-        var matcher = OF_PEER.matcher(name);
+        var matcher = PEER_METRIC_NAME.matcher(name);
         return info.getApplicationName()
                 + "."
                 + info.getMetricsComponentName()
@@ -146,7 +146,7 @@ final class MicrometerMetricRegistry implements RatisMetricRegistry {
     }
 
     private Tags tagsOf(String name) {
-        var matcher = OF_PEER.matcher(name);
+        var matcher = PEER_METRIC_NAME.matcher(name);
         return matcher.matches() ? tags.and("peer", matcher.group(1)) : tags;
     }
 }

@@ -61,18 +61,18 @@ public record QuorumConfig(
     ///   much again. Heartbeats are sent at half of it
     /// @param snapshots when snapshots are taken
     /// @param history how much of the past is kept
-    /// @param diskFreeMinBytes below this much usable space on the directory's disk the node halts,
+    /// @param minFreeDiskBytes below this much usable space on the directory's disk the node halts,
     ///   because a full disk would truncate the file that holds its vote
     /// @param controller the controller's times and limits
     public record Tuning(
             int electionTimeoutMs,
-            Snapshots snapshots,
-            History history,
-            long diskFreeMinBytes,
+            SnapshotConfig snapshots,
+            HistoryConfig history,
+            long minFreeDiskBytes,
             ControllerSettings controller) {
 
         /// Upper bound of the election timeout: a voter that is silent for longer counts as away.
-        int electionTimeoutMaxMs() {
+        int maxElectionTimeoutMs() {
             return electionTimeoutMs + electionTimeoutMs / 2;
         }
     }
@@ -80,20 +80,22 @@ public record QuorumConfig(
     /// When the image is written to disk and the log before it is purged.
     ///
     /// @param entries log entries since the last snapshot
-    /// @param keptEntries entries kept in the log below the snapshot, so that a voter that was away
-    ///   for a moment needs no snapshot
+    /// @param retainedEntries entries kept in the log below the snapshot, so that a voter that was
+    ///   away for a moment needs no snapshot
     /// @param intervalMs a snapshot is also taken this often, if anything was applied since the
     ///   last
     /// @param segmentBytes size of a log file; the log is purged by whole files
-    public record Snapshots(int entries, int keptEntries, long intervalMs, int segmentBytes) {
+    public record SnapshotConfig(
+            int entries, int retainedEntries, long intervalMs, int segmentBytes) {
 
         /// What a server runs with.
-        public static final Snapshots DEFAULT = new Snapshots(10_000, 5_000, 10 * 60_000, 8 << 20);
+        public static final SnapshotConfig DEFAULT =
+                new SnapshotConfig(10_000, 5_000, 10 * 60_000, 8 << 20);
     }
 
     /// How much of the past `imageAt` can show.
     ///
-    /// @param keepMs age up to which applied batches are kept (`metadata.history.ms`)
-    /// @param keepBytes bytes on disk they may take (`metadata.history.bytes`)
-    public record History(long keepMs, long keepBytes) {}
+    /// @param retentionMs age up to which applied batches are kept (`metadata.history.ms`)
+    /// @param retentionBytes bytes on disk they may take (`metadata.history.bytes`)
+    public record HistoryConfig(long retentionMs, long retentionBytes) {}
 }

@@ -34,7 +34,7 @@ final class QuorumStatusReader {
                 identity.nodeId(),
                 identity.directoryId(),
                 role(info),
-                leader == null ? OptionalInt.empty() : OptionalInt.of(PeerName.nodeId(leader)),
+                leader == null ? OptionalInt.empty() : OptionalInt.of(RaftPeerIds.nodeId(leader)),
                 info.getCurrentTerm(),
                 division.getRaftLog().getLastCommittedIndex(),
                 info.getLastAppliedIndex(),
@@ -66,7 +66,8 @@ final class QuorumStatusReader {
                 if (matchIndices[i] >= 0) {
                     progress.add(
                             new QuorumStatus.Progress(
-                                    PeerName.nodeId(RaftPeerId.valueOf(follower.getId().getId())),
+                                    RaftPeerIds.nodeId(
+                                            RaftPeerId.valueOf(follower.getId().getId())),
                                     matchIndices[i],
                                     follower.getLastRpcElapsedTimeMs()));
                 }
@@ -74,7 +75,7 @@ final class QuorumStatusReader {
         }
         // Read last, so that no follower appears to be ahead of the leader.
         long lastIndex = division.getRaftLog().getNextIndex() - 1;
-        progress.add(new QuorumStatus.Progress(PeerName.nodeId(division.getId()), lastIndex, 0));
+        progress.add(new QuorumStatus.Progress(RaftPeerIds.nodeId(division.getId()), lastIndex, 0));
         return List.copyOf(progress);
     }
 
@@ -100,8 +101,8 @@ final class QuorumStatusReader {
 
     private static QuorumStatus.VoterStatus voter(RaftPeer peer) {
         return new QuorumStatus.VoterStatus(
-                PeerName.nodeId(peer.getId()),
-                PeerName.directoryId(peer.getId()),
+                RaftPeerIds.nodeId(peer.getId()),
+                RaftPeerIds.directoryId(peer.getId()),
                 peer.getAddress());
     }
 }

@@ -99,7 +99,7 @@ final class RaftGroupDirectory {
             throw new QuorumException.Io(raftPath, "list", e);
         }
         checkVote(path, groupPath(path, directory.identity()).resolve("current"));
-        setAsideUnlessSound(votersFile(directory));
+        quarantineIfCorrupt(votersFile(directory));
     }
 
     /// The voters as of the last change, an entry of the log.
@@ -110,23 +110,23 @@ final class RaftGroupDirectory {
     }
 
     /// The library does without this file, and stops over one that says nonsense.
-    private static void setAsideUnlessSound(Path file) {
+    private static void quarantineIfCorrupt(Path file) {
         try {
-            if (Files.exists(file) && !isSound(Files.readAllBytes(file))) {
-                var aside = file.resolveSibling(VOTERS_FILE + ".damaged");
-                Files.move(file, aside, StandardCopyOption.REPLACE_EXISTING);
-                LOG.warn("a damaged list of voters was set aside: {}", aside);
+            if (Files.exists(file) && !isValid(Files.readAllBytes(file))) {
+                var quarantined = file.resolveSibling(VOTERS_FILE + ".damaged");
+                Files.move(file, quarantined, StandardCopyOption.REPLACE_EXISTING);
+                LOG.warn("a damaged list of voters was set aside: {}", quarantined);
             }
         } catch (IOException e) {
             throw new QuorumException.Io(file, "read", e);
         }
     }
 
-    private static boolean isSound(byte[] content) {
+    private static boolean isValid(byte[] content) {
         try {
             var entry = LogEntryProto.parseFrom(content);
             for (var peer : entry.getConfigurationEntry().getPeersList()) {
-                var _ = PeerName.voter(ProtoUtils.toRaftPeer(peer));
+                var _ = RaftPeerIds.voter(ProtoUtils.toRaftPeer(peer));
             }
             return entry.hasConfigurationEntry();
         } catch (InvalidProtocolBufferException | RuntimeException e) {

@@ -3,15 +3,15 @@ package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
-import dev.weir.metadata.controller.RepeatedProbe;
+import dev.weir.metadata.controller.RetryingBrokerProbe;
 import dev.weir.metadata.controller.TcpBrokerProbe;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
-import dev.weir.metadata.log.LogListener;
 import dev.weir.metadata.log.MetadataLog;
+import dev.weir.metadata.log.MetadataLogListener;
 import dev.weir.metadata.log.ProposalOutcome;
-import dev.weir.metadata.quorum.peer.GatedTransport;
-import dev.weir.metadata.quorum.peer.VoterGate;
+import dev.weir.metadata.quorum.peer.GatedRaftTransport;
+import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
 
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -62,9 +62,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     private final RaftServer server;
     private final RaftServer.Division division;
-    private final BatchStateMachine stateMachine;
+    private final MetadataStateMachine stateMachine;
     private final RaftGroupId groupId;
-    private final AdaptiveTimeouts timeouts;
+    private final AdaptiveElectionTimeouts timeouts;
 
     /// One client and rising call ids: the library's retry cache never takes two batches for one.
     private final ClientId clientId = ClientId.randomId();
@@ -74,11 +74,11 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     private volatile boolean isClosed;
 
     private RatisMetadataLog(
-            RaftServer server, BatchStateMachine stateMachine, RaftGroupId groupId, int port)
+            RaftServer server, MetadataStateMachine stateMachine, RaftGroupId groupId, int port)
             throws IOException {
         this.server = server;
         this.division = server.getDivision(groupId);
-        this.timeouts = AdaptiveTimeouts.install(division);
+        this.timeouts = AdaptiveElectionTimeouts.install(division);
         this.stateMachine = stateMachine;
         this.groupId = groupId;
         this.port = port;
@@ -89,25 +89,25 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     ///
     /// @param directory open, and checked by [RaftGroupDirectory#check]
     /// @param gate opened here; the caller closes it
-    /// @throws QuorumException.PortTaken the listener's port is in use
+    /// @throws QuorumException.BindFailed the listener's port is in use
     /// @throws QuorumException.StartFailed the log or a snapshot is damaged; the process must end,
     ///   because the library keeps its lock
     static RatisMetadataLog start(
             QuorumConfig config,
             MetadataDirectory directory,
-            LogListener listener,
-            VoterGate gate,
+            MetadataLogListener listener,
+            VoterAdmissionGate gate,
             HaltCallback halt) {
-        QuorumPort.keepProcess();
-        VoterNames.register();
-        var port = QuorumPort.check(config.listener());
+        QuorumPortChecker.disableSystemExit();
+        VoterNameResolverProvider.register();
+        var port = QuorumPortChecker.check(config.listener());
         var identity = directory.identity();
         var groupId = RaftGroupId.valueOf(identity.clusterId());
-        var stateMachine = new BatchStateMachine(listener, halt);
-        var services = new RaftServices(identity.peerId(), gate);
+        var stateMachine = new MetadataStateMachine(listener, halt);
+        var interceptor = new RaftRpcInterceptor(identity.peerId(), gate);
         var properties = RatisProperties.of(directory.raftPath(), config, port);
-        var parameters = parameters(services);
-        GatedTransport.install(properties, parameters, gate);
+        var parameters = parameters(interceptor);
+        GatedRaftTransport.install(properties, parameters, gate);
         var threads = new HaltingThreadGroup(identity.peerId(), halt);
         RaftServer server = null;
         try {
@@ -124,28 +124,29 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             server.start();
 
             var log = new RatisMetadataLog(server, stateMachine, groupId, port);
-            var lostLeader = new LostLeader(log, new RepeatedProbe(new TcpBrokerProbe()));
-            services.onLinkBroken(lostLeader::linkBroken);
+            var failureDetector =
+                    new LeaderFailureDetector(log, new RetryingBrokerProbe(new TcpBrokerProbe()));
+            interceptor.setLinkBrokenListener(failureDetector::onLinkBroken);
             gate.open(log.division);
             return log;
         } catch (IOException | RuntimeException e) {
-            stateMachine.closing();
+            stateMachine.markClosing();
             if (server != null) {
-                ServerStop.stop(server);
+                RaftServerShutdown.stop(server);
             }
             throw new QuorumException.StartFailed(directory.path(), reason(directory, e), e);
         }
     }
 
-    private static Parameters parameters(RaftServices services) {
+    private static Parameters parameters(RaftRpcInterceptor interceptor) {
         var parameters = new Parameters();
-        GrpcConfigKeys.Server.setServicesCustomizer(parameters, services);
+        GrpcConfigKeys.Server.setServicesCustomizer(parameters, interceptor);
         return parameters;
     }
 
     private static List<RaftPeer> peers(QuorumConfig config, DirectoryIdentity identity, int port) {
         if (config.voters().isEmpty()) {
-            return List.of(PeerName.peer(identity.peerId(), config.listener().host(), port));
+            return List.of(RaftPeerIds.peer(identity.peerId(), config.listener().host(), port));
         }
         var isVoter =
                 config.voters().stream()
@@ -157,7 +158,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return config.voters().stream()
                 .map(
                         voter ->
-                                PeerName.peer(
+                                RaftPeerIds.peer(
                                         voter.nodeId() + "-" + voter.directoryId(),
                                         voter.host(),
                                         voter.port()))
@@ -168,7 +169,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return division.getInfo().isLeader();
     }
 
-    AdaptiveTimeouts timeouts() {
+    AdaptiveElectionTimeouts timeouts() {
         return timeouts;
     }
 
@@ -187,7 +188,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     }
 
     /// Whether this voter follows that leader now.
-    boolean follows(RaftPeerId leader) {
+    boolean isFollowing(RaftPeerId leader) {
         var info = division.getInfo();
         return !isClosed && info.isFollower() && leader.equals(info.getLeaderId());
     }
@@ -196,13 +197,13 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// of this voter's term.
     ///
     /// @return false if it is not, or the library would not
-    boolean standInsteadOf(RaftPeerId leader) {
+    boolean startElection(RaftPeerId leader) {
         var last = division.getRaftLog().getLastEntryTermIndex();
         if (last == null) {
             return false;
         }
         try {
-            return server.startLeaderElection(standRequest(leader, server.getId(), last))
+            return server.startLeaderElection(startElectionRequest(leader, server.getId(), last))
                     .getServerReply()
                     .getSuccess();
         } catch (IOException e) {
@@ -242,7 +243,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         }
     }
 
-    private StartLeaderElectionRequestProto standRequest(
+    private StartLeaderElectionRequestProto startElectionRequest(
             RaftPeerId leader, RaftPeerId candidate, TermIndex leaderLastEntry) {
         var header =
                 RaftRpcRequestProto.newBuilder()
@@ -257,8 +258,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     }
 
     /// Who answered this leader, and when.
-    LiveVoters liveVoters() {
-        return LiveVoters.of(division);
+    VoterLiveness liveVoters() {
+        return VoterLiveness.of(division);
     }
 
     /// Replaces the voters, if they still are `current`. Completes when the new configuration is
@@ -283,7 +284,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     @Override
     public CompletionStage<ProposalOutcome> propose(byte[] batch) {
-        if (batch.length > BATCH_BYTES_MAX) {
+        if (batch.length > MAX_BATCH_BYTES) {
             throw new IllegalArgumentException("a batch of " + batch.length + " bytes");
         }
         if (isClosed) {
@@ -296,7 +297,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                         .setGroupId(groupId)
                         .setCallId(callId.incrementAndGet())
                         .setType(RaftClientRequest.writeRequestType())
-                        .setMessage(BatchStateMachine.message(batch))
+                        .setMessage(MetadataStateMachine.message(batch))
                         .build();
         try {
             // Refusals come in both shapes: a failed future, and a reply without success.
@@ -315,7 +316,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         if (!reply.isSuccess()) {
             return new ProposalOutcome.Unknown(String.valueOf(reply.getException()));
         }
-        return reply.getMessage().getContent().equals(BatchStateMachine.APPLIED)
+        return reply.getMessage().getContent().equals(MetadataStateMachine.APPLIED)
                 ? new ProposalOutcome.Applied(reply.getLogIndex())
                 : new ProposalOutcome.Skipped(reply.getLogIndex());
     }
@@ -327,7 +328,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     @Override
     public OptionalInt leaderHint() {
         var leader = division.getInfo().getLeaderId();
-        return leader == null ? OptionalInt.empty() : OptionalInt.of(PeerName.nodeId(leader));
+        return leader == null ? OptionalInt.empty() : OptionalInt.of(RaftPeerIds.nodeId(leader));
     }
 
     /// The port that voters connect to.
@@ -336,7 +337,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     }
 
     /// Whether the current configuration has at most one voter.
-    boolean isAlone() {
+    boolean isSoleVoter() {
         return division.getRaftConf().getCurrentPeers().size() <= 1;
     }
 
@@ -353,11 +354,11 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// there is anybody to make way for.
     ///
     /// @param workAgeMs how long the node's oldest other work has been waiting
-    /// @param toleratedMs see [StalledLeader.Sample]
-    boolean isStalled(StalledLeader stall, long workAgeMs, long toleratedMs, long nowMs) {
+    /// @param toleratedMs see [LeaderStallDetector.Sample]
+    boolean isStalled(LeaderStallDetector detector, long workAgeMs, long toleratedMs, long nowMs) {
         var info = division.getInfo();
-        if (!info.isLeader() || isAlone()) {
-            stall.follows();
+        if (!info.isLeader() || isSoleVoter()) {
+            detector.onNotLeader();
             return false;
         }
         var log = division.getRaftLog();
@@ -368,8 +369,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 Math.max(
                         log.getFlushIndex(),
                         matchIndices == null ? -1 : Arrays.stream(matchIndices).max().orElse(-1));
-        return stall.isStalled(
-                new StalledLeader.Sample(
+        return detector.isStalled(
+                new LeaderStallDetector.Sample(
                         doneIndex, flushedIndex, lastIndex, workAgeMs, toleratedMs),
                 nowMs);
     }
@@ -415,7 +416,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         if (!division.getInfo().isLeader()) {
             return true;
         }
-        var successors = liveVoters().others();
+        var successors = liveVoters().peerIds();
         for (var peerId : successors) {
             if (transferTo(peerId)) {
                 return true;
@@ -426,9 +427,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     /// Tries to move leadership from this overloaded node to one of the healthy nodes. Does nothing
     /// if none of them is a voter.
-    void relieveLeader(Set<Integer> healthyNodeIds) {
-        for (var peerId : liveVoters().others()) {
-            int nodeId = PeerName.nodeId(peerId);
+    void transferLeadershipToHealthy(Set<Integer> healthyNodeIds) {
+        for (var peerId : liveVoters().peerIds()) {
+            int nodeId = RaftPeerIds.nodeId(peerId);
             if (healthyNodeIds.contains(nodeId)) {
                 LOG.warn(
                         "Handing the controller role to node {} because this node spends too much"
@@ -444,10 +445,10 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// Makes way for another voter without waiting for this node's disk, as [#transferLeadership]
     /// does. The others' timers would take seconds, so they are asked to stand, the one heard last
     /// first.
-    void giveWay() {
+    void resign() {
         var committed = division.getRaftLog().getTermIndex(lastCommittedIndex());
-        for (var peerId : liveVoters().others()) {
-            if (committed != null && asksToStand(peerId, committed)) {
+        for (var peerId : liveVoters().peerIds()) {
+            if (committed != null && requestElection(peerId, committed)) {
                 LOG.info("voter {} stands for election in place of this one", peerId);
                 break;
             }
@@ -459,9 +460,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return division.getRaftLog().getLastCommittedIndex();
     }
 
-    private boolean asksToStand(RaftPeerId peerId, TermIndex committed) {
+    private boolean requestElection(RaftPeerId peerId, TermIndex committed) {
         try {
-            var request = standRequest(server.getId(), peerId, committed);
+            var request = startElectionRequest(server.getId(), peerId, committed);
             // The RPC's own deadline is too long to wait for a voter that hangs.
             var reply = new FutureTask<>(() -> server.getServerRpc().startLeaderElection(request));
             var _ = Thread.ofVirtual().name("weir-start-election").start(reply);
@@ -515,8 +516,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         }
         transferLeadership();
         isClosed = true;
-        stateMachine.closing();
-        ServerStop.stop(server);
+        stateMachine.markClosing();
+        RaftServerShutdown.stop(server);
     }
 
     /// A list of voters that can be read and names others than there were is not noticed by the

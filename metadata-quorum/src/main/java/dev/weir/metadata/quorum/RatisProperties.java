@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /// The library's settings, each with the reason why its default will not do (ADR 0005).
 final class RatisProperties {
 
-    private static final int SNAPSHOTS_KEPT = 3;
+    private static final int RETAINED_SNAPSHOTS = 3;
     private static final int PREALLOCATED_BYTES = 1 << 20;
 
     private RatisProperties() {}
@@ -24,8 +24,8 @@ final class RatisProperties {
         // The default directory is under /tmp.
         RaftServerConfigKeys.setStorageDir(properties, List.of(raftPath.toFile()));
         network(properties, config.listener().host(), port);
-        var isAlone = config.voters().size() <= 1;
-        elections(properties, config.tuning(), isAlone);
+        var isSoleVoter = config.voters().size() <= 1;
+        elections(properties, config.tuning(), isSoleVoter);
         log(properties, config.tuning().snapshots());
         snapshots(properties, config.tuning().snapshots());
         return properties;
@@ -40,18 +40,18 @@ final class RatisProperties {
     }
 
     private static void elections(
-            RaftProperties properties, QuorumConfig.Tuning tuning, boolean isAlone) {
+            RaftProperties properties, QuorumConfig.Tuning tuning, boolean isSoleVoter) {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ms(tuning.electionTimeoutMs()));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ms(tuning.electionTimeoutMaxMs()));
+        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ms(tuning.maxElectionTimeoutMs()));
         // Alone there is nobody to wait for.
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ms(isAlone ? 20 : 200));
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ms(isAlone ? 40 : 400));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ms(isSoleVoter ? 20 : 200));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ms(isSoleVoter ? 40 : 400));
         // A vote is flushed before it is sent. The default of 3 s would undercut AdaptiveTimeouts.
         RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ms(20_000));
         // A new voter flushes its term and a snapshot before it responds. Ratis starts counting its
         // silence one election timeout in the past.
         RaftServerConfigKeys.setStagingTimeout(
-                properties, ms(15_000L + tuning.electionTimeoutMaxMs()));
+                properties, ms(15_000L + tuning.maxElectionTimeoutMs()));
         // By default a leader that lost its majority does not stand again for 10 s.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(2_000));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, ms(10_000));
@@ -60,7 +60,7 @@ final class RatisProperties {
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 200ms,100000");
     }
 
-    private static void log(RaftProperties properties, QuorumConfig.Snapshots snapshots) {
+    private static void log(RaftProperties properties, QuorumConfig.SnapshotConfig snapshots) {
         // The largest entry; the write buffer must hold it with its frame.
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 properties, SizeInBytes.valueOf("1MB"));
@@ -78,17 +78,19 @@ final class RatisProperties {
         // By default one dead voter keeps the log growing for ever.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, snapshots.keptEntries());
+        RaftServerConfigKeys.Log.setPurgePreservationLogNum(
+                properties, snapshots.retainedEntries());
         // An entry more after a run of commits, which tells the followers at once what is
         // committed. Without it they hear of it with the next heartbeat: half an election timeout
         // later, for which a new leader of a partition would have to wait.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, true);
     }
 
-    private static void snapshots(RaftProperties properties, QuorumConfig.Snapshots snapshots) {
+    private static void snapshots(
+            RaftProperties properties, QuorumConfig.SnapshotConfig snapshots) {
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
         RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, snapshots.entries());
-        RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, SNAPSHOTS_KEPT);
+        RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, RETAINED_SNAPSHOTS);
         // In chunks: the notification mode can loop in this version.
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, true);
     }

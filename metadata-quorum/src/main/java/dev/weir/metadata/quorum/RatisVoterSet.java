@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.TcpBrokerProbe;
 import dev.weir.metadata.controller.VoterSet;
 import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
-import dev.weir.metadata.controller.core.Refusal;
-import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
 
 import org.apache.ratis.protocol.RaftPeer;
@@ -55,47 +55,47 @@ final class RatisVoterSet implements VoterSet {
     private static final long LISTEN_POLL_MS = 100;
 
     private final RatisMetadataLog log;
-    private final long answerWithinMs;
+    private final long responseTimeoutMs;
     private final AtomicBoolean isChanging = new AtomicBoolean();
 
-    /// @param answerWithinMs a live voter answers within this time; above the heartbeat interval
-    RatisVoterSet(RatisMetadataLog log, long answerWithinMs) {
+    /// @param responseTimeoutMs a live voter answers within this time; above the heartbeat interval
+    RatisVoterSet(RatisMetadataLog log, long responseTimeoutMs) {
         this.log = log;
-        this.answerWithinMs = answerWithinMs;
+        this.responseTimeoutMs = responseTimeoutMs;
     }
 
     @Override
     public CompletionStage<CommandOutcome> change(VoterCommand command) {
         if (!isChanging.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(
-                    refused(
-                            Refusal.Code.VOTER_CHANGE_IN_PROGRESS,
+                    rejected(
+                            CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
                             "another change of the voters is on its way"));
         }
-        var answer = new CompletableFuture<CommandOutcome>();
+        var future = new CompletableFuture<CommandOutcome>();
         var _ =
                 Thread.ofVirtual()
                         .name("weir-voters")
                         .start(
                                 () -> {
-                                    var outcome = guarded(command);
+                                    var outcome = executeSafely(command);
                                     isChanging.set(false);
                                     LOG.info("{}: {}", command, outcome);
-                                    answer.complete(outcome);
+                                    future.complete(outcome);
                                 });
-        return answer;
+        return future;
     }
 
-    private CommandOutcome guarded(VoterCommand command) {
+    private CommandOutcome executeSafely(VoterCommand command) {
         try {
-            return carryOut(command);
+            return execute(command);
         } catch (RuntimeException e) {
             LOG.warn("a change of the voters failed", e);
             return new CommandOutcome.Unknown(String.valueOf(e.getMessage()));
         }
     }
 
-    private CommandOutcome carryOut(VoterCommand command) {
+    private CommandOutcome execute(VoterCommand command) {
         if (!log.isLeader()) {
             return notController();
         }
@@ -110,7 +110,7 @@ final class RatisVoterSet implements VoterSet {
         var current = log.voters();
         var endpoint = voter.endpoint();
         var added =
-                PeerName.peer(
+                RaftPeerIds.peer(
                         voter.nodeId() + "-" + voter.directoryId(),
                         endpoint.host(),
                         endpoint.port());
@@ -118,18 +118,18 @@ final class RatisVoterSet implements VoterSet {
         for (var peer : current) {
             if (peer.getId().equals(added.getId())) {
                 if (peer.getAddress().equals(added.getAddress())) {
-                    return now();
+                    return currentVoters();
                 }
-            } else if (PeerName.nodeId(peer.getId()) == voter.nodeId()) {
-                return refused(
-                        Refusal.Code.VOTER_EXISTS,
+            } else if (RaftPeerIds.nodeId(peer.getId()) == voter.nodeId()) {
+                return rejected(
+                        CommandRejection.Code.VOTER_EXISTS,
                         "node %d votes with directory %s already"
-                                .formatted(voter.nodeId(), PeerName.directoryId(peer.getId())));
+                                .formatted(voter.nodeId(), RaftPeerIds.directoryId(peer.getId())));
             } else if (peer.getAddress().equals(added.getAddress())) {
-                return refused(
-                        Refusal.Code.VOTER_NOT_READY,
+                return rejected(
+                        CommandRejection.Code.VOTER_NOT_READY,
                         "%s is the address of voter %d"
-                                .formatted(peer.getAddress(), PeerName.nodeId(peer.getId())));
+                                .formatted(peer.getAddress(), RaftPeerIds.nodeId(peer.getId())));
             } else {
                 next.add(peer);
             }
@@ -137,13 +137,13 @@ final class RatisVoterSet implements VoterSet {
         // Ratis cannot tell an absent voter from a slow one, and would wait for its staging
         // timeout.
         if (!awaitListener(endpoint)) {
-            return refused(
-                    Refusal.Code.VOTER_NOT_READY,
+            return rejected(
+                    CommandRejection.Code.VOTER_NOT_READY,
                     "the new voter does not answer: nothing listens at " + added.getAddress());
         }
         next.add(added);
         // The new one counts as live: it has to catch up before it votes.
-        return risk(next, added.getId()).orElseGet(() -> set(current, next));
+        return checkQuorumRisk(next, added.getId()).orElseGet(() -> reconfigure(current, next));
     }
 
     /// Returns false if connections to the endpoint are refused for [#LISTEN_TIMEOUT_MS].
@@ -163,34 +163,35 @@ final class RatisVoterSet implements VoterSet {
         var current = log.voters();
         var next = current.stream().filter(peer -> !peer.getId().equals(removed)).toList();
         if (next.size() == current.size()) {
-            return refused(
-                    Refusal.Code.UNKNOWN_VOTER,
+            return rejected(
+                    CommandRejection.Code.UNKNOWN_VOTER,
                     "node %d with directory %s is no voter"
-                            .formatted(PeerName.nodeId(removed), PeerName.directoryId(removed)));
+                            .formatted(
+                                    RaftPeerIds.nodeId(removed), RaftPeerIds.directoryId(removed)));
         }
-        var risk = risk(next, removed);
-        if (risk.isPresent()) {
-            return risk.get();
+        var rejection = checkQuorumRisk(next, removed);
+        if (rejection.isPresent()) {
+            return rejection.get();
         }
         if (removed.equals(log.peerId())) {
             return log.transferLeadership()
                     ? notController()
-                    : refused(
-                            Refusal.Code.QUORUM_AT_RISK,
+                    : rejected(
+                            CommandRejection.Code.QUORUM_AT_RISK,
                             "no other voter took leadership over from the one to remove");
         }
-        return set(current, next);
+        return reconfigure(current, next);
     }
 
     /// Whether enough of the voters-to-be answer. Each has to be heard after the question came: one
     /// that died a moment ago may have been heard just before.
     ///
     /// @param changed not asked whether it is live
-    private Optional<CommandOutcome> risk(List<RaftPeer> next, RaftPeerId changed) {
+    private Optional<CommandOutcome> checkQuorumRisk(List<RaftPeer> next, RaftPeerId changed) {
         var startNs = System.nanoTime();
         while (true) {
             var elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs);
-            var heard = log.liveVoters();
+            var liveness = log.liveVoters();
             var live =
                     next.stream()
                             .map(RaftPeer::getId)
@@ -198,15 +199,15 @@ final class RatisVoterSet implements VoterSet {
                                     id ->
                                             id.equals(changed)
                                                     || id.equals(log.peerId())
-                                                    || heard.isLive(id, elapsedMs - 1))
+                                                    || liveness.isLive(id, elapsedMs - 1))
                             .count();
             if (live >= next.size() / 2 + 1) {
                 return Optional.empty();
             }
-            if (elapsedMs > answerWithinMs) {
+            if (elapsedMs > responseTimeoutMs) {
                 return Optional.of(
-                        refused(
-                                Refusal.Code.QUORUM_AT_RISK,
+                        rejected(
+                                CommandRejection.Code.QUORUM_AT_RISK,
                                 "%d of %d voters would be live after the change"
                                         .formatted(live, next.size())));
             }
@@ -214,12 +215,12 @@ final class RatisVoterSet implements VoterSet {
         }
     }
 
-    private CommandOutcome set(Collection<RaftPeer> current, Collection<RaftPeer> next) {
+    private CommandOutcome reconfigure(Collection<RaftPeer> current, Collection<RaftPeer> next) {
         try {
             var reply = log.setVoters(current, next).get(CHANGE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-            return reply.isSuccess() ? now() : failed(reply.getException());
+            return reply.isSuccess() ? currentVoters() : toOutcome(reply.getException());
         } catch (ExecutionException e) {
-            return failed(e.getCause());
+            return toOutcome(e.getCause());
         } catch (TimeoutException e) {
             return new CommandOutcome.Unknown("the change of the voters takes too long");
         } catch (InterruptedException e) {
@@ -228,34 +229,34 @@ final class RatisVoterSet implements VoterSet {
         }
     }
 
-    private CommandOutcome failed(@Nullable Throwable failure) {
+    private CommandOutcome toOutcome(@Nullable Throwable failure) {
         return switch (failure) {
             // The next leader may still commit the change.
             case NotLeaderException _ ->
                     new CommandOutcome.Unknown("leadership was lost during the change");
             case ReconfigurationTimeoutException _ ->
-                    refused(
-                            Refusal.Code.VOTER_NOT_READY,
+                    rejected(
+                            CommandRejection.Code.VOTER_NOT_READY,
                             "the new voter does not answer, or does not catch up");
             case ReconfigurationInProgressException _ ->
-                    refused(
-                            Refusal.Code.VOTER_CHANGE_IN_PROGRESS,
+                    rejected(
+                            CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
                             "another change of the voters is on its way");
             case SetConfigurationException _ ->
-                    refused(
-                            Refusal.Code.VOTER_CHANGE_IN_PROGRESS,
+                    rejected(
+                            CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
                             "the voters changed in the meantime");
             case null, default -> new CommandOutcome.Unknown(String.valueOf(failure));
         };
     }
 
-    private CommandOutcome now() {
+    private CommandOutcome currentVoters() {
         var voters =
                 log.voters().stream()
-                        .map(PeerName::voter)
+                        .map(RaftPeerIds::voter)
                         .sorted(Comparator.comparingInt(QuorumVoter::nodeId))
                         .toList();
-        return new CommandOutcome.Committed(new CommandResult.VotersNow(voters), 0);
+        return new CommandOutcome.Committed(new CommandResult.VotersUpdated(voters), 0);
     }
 
     private CommandOutcome notController() {
@@ -263,7 +264,7 @@ final class RatisVoterSet implements VoterSet {
         return new CommandOutcome.NotController(hint);
     }
 
-    private static CommandOutcome refused(Refusal.Code code, String message) {
-        return new CommandOutcome.Refused(new Refusal(code, message), 0);
+    private static CommandOutcome rejected(CommandRejection.Code code, String message) {
+        return new CommandOutcome.Rejected(new CommandRejection(code, message), 0);
     }
 }

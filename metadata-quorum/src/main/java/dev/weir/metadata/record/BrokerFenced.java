@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// A broker's session ended: it leads nothing and joins no ISR until it is unfenced.
 ///
@@ -11,7 +11,7 @@ public record BrokerFenced(int nodeId, long registrationNumber) implements Metad
 
     /// Refuses numbers that no broker has.
     public BrokerFenced {
-        Checks.atLeast(1, nodeId, "nodeId");
-        Checks.atLeast(1, registrationNumber, "registrationNumber");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.metadata.common.Endpoint;
 
 import java.util.List;
 import java.util.Optional;
@@ -32,14 +32,14 @@ public record BrokerRegistration(
 
     /// Copies the lists and refuses what no broker can be.
     public BrokerRegistration {
-        Checks.atLeast(1, nodeId, "nodeId");
-        Checks.atLeast(1, registrationNumber, "registrationNumber");
-        directories = Checks.distinct(directories, "directories");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
+        directories = ArgumentChecks.distinct(directories, "directories");
         if (directories.isEmpty()) {
             throw new IllegalArgumentException("a broker without a directory");
         }
-        Checks.atLeast(1, weirVersionMin, "weirVersionMin");
-        Checks.atLeast(weirVersionMin, weirVersionMax, "weirVersionMax");
-        rack.ifPresent(name -> Checks.notEmpty(name, "rack"));
+        ArgumentChecks.atLeast(1, weirVersionMin, "weirVersionMin");
+        ArgumentChecks.atLeast(weirVersionMin, weirVersionMax, "weirVersionMax");
+        rack.ifPresent(name -> ArgumentChecks.notEmpty(name, "rack"));
     }
 }

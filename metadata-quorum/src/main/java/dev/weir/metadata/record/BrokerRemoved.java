@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// An operator removed a broker that will not come back; its registration is forgotten.
 ///
@@ -11,7 +11,7 @@ public record BrokerRemoved(int nodeId, long registrationNumber) implements Meta
 
     /// Refuses numbers that no broker has.
     public BrokerRemoved {
-        Checks.atLeast(1, nodeId, "nodeId");
-        Checks.atLeast(1, registrationNumber, "registrationNumber");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// A broker is about to stop: it leads nothing more and joins no ISR until it registers again.
 ///
@@ -11,7 +11,7 @@ public record BrokerShutdownStarted(int nodeId, long registrationNumber) impleme
 
     /// Refuses numbers that no broker has.
     public BrokerShutdownStarted {
-        Checks.atLeast(1, nodeId, "nodeId");
-        Checks.atLeast(1, registrationNumber, "registrationNumber");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
     }
 }

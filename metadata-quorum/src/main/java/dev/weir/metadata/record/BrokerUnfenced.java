@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// A broker's stream is up: it may lead and join.
 ///
@@ -11,7 +11,7 @@ public record BrokerUnfenced(int nodeId, long registrationNumber) implements Met
 
     /// Refuses numbers that no broker has.
     public BrokerUnfenced {
-        Checks.atLeast(1, nodeId, "nodeId");
-        Checks.atLeast(1, registrationNumber, "registrationNumber");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
-import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.metadata.common.ConfigScope;
 
 /// A scope no longer has a value of its own for a key; the next wider scope counts.
 ///
@@ -12,6 +12,6 @@ public record ConfigRemoved(ConfigScope scope, String key) implements MetadataRe
 
     /// Refuses an empty key.
     public ConfigRemoved {
-        Checks.notEmpty(key, "key");
+        ArgumentChecks.notEmpty(key, "key");
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
-import dev.weir.metadata.name.ConfigScope;
+import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.metadata.common.ConfigScope;
 
 /// A configuration value counts from now on.
 ///
@@ -13,6 +13,6 @@ public record ConfigSet(ConfigScope scope, String key, String value) implements 
 
     /// Refuses an empty key.
     public ConfigSet {
-        Checks.notEmpty(key, "key");
+        ArgumentChecks.notEmpty(key, "key");
     }
 }

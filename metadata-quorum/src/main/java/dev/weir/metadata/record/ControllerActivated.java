@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// A controller takes over. It is the only record of its batch, whose sequence number is 0.
 ///
@@ -14,7 +14,7 @@ public record ControllerActivated(long term, long activationId) implements Metad
 
     /// Refuses terms and ids that no controller has.
     public ControllerActivated {
-        Checks.atLeast(1, term, "term");
-        Checks.atLeast(1, activationId, "activationId");
+        ArgumentChecks.atLeast(1, term, "term");
+        ArgumentChecks.atLeast(1, activationId, "activationId");
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
@@ -14,6 +14,6 @@ public record DirectoryFailed(int nodeId, UUID directoryId) implements MetadataR
 
     /// Refuses a node id that no broker has.
     public DirectoryFailed {
-        Checks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }
 }

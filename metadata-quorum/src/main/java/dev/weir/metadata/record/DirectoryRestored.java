@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
@@ -13,6 +13,6 @@ public record DirectoryRestored(int nodeId, UUID directoryId) implements Metadat
 
     /// Refuses a node id that no broker has.
     public DirectoryRestored {
-        Checks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }
 }

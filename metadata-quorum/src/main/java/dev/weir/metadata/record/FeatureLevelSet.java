@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// A feature's level for the whole cluster. Only ever raised, and only when all brokers support it.
 ///
@@ -19,11 +19,11 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     public static final int GROUP_CONFIGS_LEVEL = 2;
 
     /// The highest level that this build supports.
-    public static final int WEIR_VERSION_LEVEL_MAX = GROUP_CONFIGS_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = GROUP_CONFIGS_LEVEL;
 
     /// Refuses an empty name and a level below 1.
     public FeatureLevelSet {
-        Checks.notEmpty(feature, "feature");
-        Checks.atLeast(1, level, "level");
+        ArgumentChecks.notEmpty(feature, "feature");
+        ArgumentChecks.atLeast(1, level, "level");
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.List;
 import java.util.Optional;
@@ -16,15 +16,18 @@ import java.util.Optional;
 /// @param records in the order in which they apply
 /// @param author who asked for it; empty: the cluster decided it by itself
 public record MetadataBatch(
-        long activationId, long seq, List<MetadataRecord> records, Optional<Author> author) {
+        long activationId,
+        long seq,
+        List<MetadataRecord> records,
+        Optional<MetadataChangeAuthor> author) {
 
     /// Bytes of an encoded batch, inclusive. Far below what Ratis takes in one entry.
-    public static final int BYTES_MAX = 512 * 1024;
+    public static final int MAX_BYTES = 512 * 1024;
 
     /// Refuses an empty batch and a [ControllerActivated] that is not alone at sequence 0.
     public MetadataBatch {
-        Checks.atLeast(1, activationId, "activationId");
-        Checks.atLeast(0, seq, "seq");
+        ArgumentChecks.atLeast(1, activationId, "activationId");
+        ArgumentChecks.atLeast(0, seq, "seq");
         records = List.copyOf(records);
         if (records.isEmpty()) {
             throw new IllegalArgumentException("a batch without records");

@@ -4,8 +4,8 @@ package dev.weir.metadata.record;
 /// One fact about the cluster, as the metadata log states it.
 ///
 /// Replicas only apply records; every decision was made before by the active controller. Each type
-/// has a stable id and a version (see [RecordType][dev.weir.metadata.codec.RecordType]); a reader
-/// that meets an unknown one halts.
+/// has a stable id and a version (see [RecordType][dev.weir.metadata.codec.MetadataRecordType]); a
+/// reader that meets an unknown one halts.
 public sealed interface MetadataRecord
         permits ControllerActivated,
                 FeatureLevelSet,

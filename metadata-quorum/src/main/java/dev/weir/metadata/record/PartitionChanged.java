@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.List;
 import java.util.OptionalInt;
@@ -39,13 +39,13 @@ public record PartitionChanged(
 
     /// Copies the lists and refuses negative numbers and repeated members.
     public PartitionChanged {
-        Checks.atLeast(0, partition, "partition");
-        Checks.atLeast(0, leaderEpoch, "leaderEpoch");
-        Checks.atLeast(0, partitionEpoch, "partitionEpoch");
-        Checks.atLeast(0, uncleanEpoch, "uncleanEpoch");
-        isr = Checks.distinct(isr, "isr");
-        elr = Checks.distinct(elr, "elr");
-        recovering = Checks.distinct(recovering, "recovering");
+        ArgumentChecks.atLeast(0, partition, "partition");
+        ArgumentChecks.atLeast(0, leaderEpoch, "leaderEpoch");
+        ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
+        ArgumentChecks.atLeast(0, uncleanEpoch, "uncleanEpoch");
+        isr = ArgumentChecks.distinct(isr, "isr");
+        elr = ArgumentChecks.distinct(elr, "elr");
+        recovering = ArgumentChecks.distinct(recovering, "recovering");
     }
 
     /// The change that leads to `state`.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
@@ -15,6 +15,6 @@ public record PartitionCreated(UUID topicId, int partition, PartitionState state
 
     /// Refuses a negative index.
     public PartitionCreated {
-        Checks.atLeast(0, partition, "partition");
+        ArgumentChecks.atLeast(0, partition, "partition");
     }
 }

@@ -2,7 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -43,15 +43,15 @@ public record PartitionState(
         if (replicas.isEmpty()) {
             throw new IllegalArgumentException("a partition without replicas");
         }
-        replicas = Checks.distinct(replicas, "replicas");
+        replicas = ArgumentChecks.distinct(replicas, "replicas");
         directories = List.copyOf(directories);
-        isr = Checks.distinct(isr, "isr");
-        elr = Checks.distinct(elr, "elr");
-        recovering = Checks.distinct(recovering, "recovering");
-        Checks.atLeast(0, leaderEpoch, "leaderEpoch");
-        Checks.atLeast(0, partitionEpoch, "partitionEpoch");
-        Checks.atLeast(0, uncleanEpoch, "uncleanEpoch");
-        Checks.atLeast(uncleanEpoch, leaderEpoch, "leaderEpoch");
+        isr = ArgumentChecks.distinct(isr, "isr");
+        elr = ArgumentChecks.distinct(elr, "elr");
+        recovering = ArgumentChecks.distinct(recovering, "recovering");
+        ArgumentChecks.atLeast(0, leaderEpoch, "leaderEpoch");
+        ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
+        ArgumentChecks.atLeast(0, uncleanEpoch, "uncleanEpoch");
+        ArgumentChecks.atLeast(uncleanEpoch, leaderEpoch, "leaderEpoch");
         if (directories.size() != replicas.size()) {
             throw new IllegalArgumentException(
                     directories.size() + " directories for " + replicas.size() + " replicas");
@@ -59,7 +59,7 @@ public record PartitionState(
         var members = new ArrayList<>(isr);
         members.addAll(elr);
         members.addAll(recovering);
-        Checks.distinct(members, "isr, elr and recovering together");
+        ArgumentChecks.distinct(members, "isr, elr and recovering together");
         if (!replicas.containsAll(members)) {
             throw new IllegalArgumentException("members " + members + " of replicas " + replicas);
         }
@@ -113,7 +113,7 @@ public record PartitionState(
     /// This partition with the replica on `nodeId` in another directory.
     public PartitionState withDirectory(int nodeId, UUID directoryId) {
         var changed = new ArrayList<>(directories);
-        changed.set(slot(nodeId), directoryId);
+        changed.set(replicaIndex(nodeId), directoryId);
         return new PartitionState(
                 replicas,
                 changed,
@@ -146,7 +146,7 @@ public record PartitionState(
 
     /// The directory of the replica on `nodeId`, which must have one.
     public UUID directoryOf(int nodeId) {
-        return directories.get(slot(nodeId));
+        return directories.get(replicaIndex(nodeId));
     }
 
     /// Whether `nodeId` leads in this state.
@@ -154,11 +154,11 @@ public record PartitionState(
         return leader.isPresent() && leader.getAsInt() == nodeId;
     }
 
-    private int slot(int nodeId) {
-        var slot = replicas.indexOf(nodeId);
-        if (slot < 0) {
+    private int replicaIndex(int nodeId) {
+        var replicaIndex = replicas.indexOf(nodeId);
+        if (replicaIndex < 0) {
             throw new IllegalArgumentException("node " + nodeId + " has no replica: " + replicas);
         }
-        return slot;
+        return replicaIndex;
     }
 }

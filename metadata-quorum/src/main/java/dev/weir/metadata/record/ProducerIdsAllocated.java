@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 /// A block of producer ids was given out; none of them is given out again.
 ///
@@ -11,8 +11,8 @@ public record ProducerIdsAllocated(long firstProducerId, int count) implements M
 
     /// Refuses an empty block and ids below 0.
     public ProducerIdsAllocated {
-        Checks.atLeast(0, firstProducerId, "firstProducerId");
-        Checks.atLeast(1, count, "count");
+        ArgumentChecks.atLeast(0, firstProducerId, "firstProducerId");
+        ArgumentChecks.atLeast(1, count, "count");
         Math.addExact(firstProducerId, count);
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.metadata.common.Endpoint;
 
 import java.util.UUID;
 
@@ -15,7 +15,7 @@ public record QuorumVoter(int nodeId, UUID directoryId, Endpoint endpoint) {
 
     /// Refuses a number that no node has.
     public QuorumVoter {
-        Checks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }
 
     /// As configuration names it: `ID@HOST:PORT:DIRECTORY_ID`.

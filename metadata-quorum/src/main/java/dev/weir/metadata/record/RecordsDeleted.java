@@ -2,7 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
@@ -17,6 +17,6 @@ public record RecordsDeleted(UUID topicId, int partition, DeletionBoundary delet
 
     /// Refuses a negative index.
     public RecordsDeleted {
-        Checks.atLeast(0, partition, "partition");
+        ArgumentChecks.atLeast(0, partition, "partition");
     }
 }

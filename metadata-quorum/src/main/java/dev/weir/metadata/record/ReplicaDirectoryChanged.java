@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.Checks;
+import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
@@ -17,7 +17,7 @@ public record ReplicaDirectoryChanged(UUID topicId, int partition, int nodeId, U
 
     /// Refuses negative numbers.
     public ReplicaDirectoryChanged {
-        Checks.atLeast(0, partition, "partition");
-        Checks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(0, partition, "partition");
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }
 }

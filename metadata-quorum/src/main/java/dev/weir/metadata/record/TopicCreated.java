@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.name.TopicName;
+import dev.weir.metadata.common.TopicNameValidator;
 
 import java.util.UUID;
 
@@ -11,11 +11,11 @@ import java.util.UUID;
 /// @param name the name it is found by until it is deleted
 public record TopicCreated(UUID topicId, String name) implements MetadataRecord {
 
-    /// Refuses names that break the rules of [TopicName].
+    /// Refuses names that break the rules of [TopicNameValidator].
     public TopicCreated {
-        var problem = TopicName.problem(name);
-        if (problem.isPresent()) {
-            throw new IllegalArgumentException(problem.get());
+        var error = TopicNameValidator.validate(name);
+        if (error.isPresent()) {
+            throw new IllegalArgumentException(error.get());
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.weir.metadata.watch;
 
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.watch.WatchEvent.DropReason;
+import dev.weir.metadata.watch.ImageWatchEvent.DropReason;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class ImagePublisher implements AutoCloseable {
     private final Object lock = new Object();
 
     private final List<ImageListener> listeners = new ArrayList<>();
-    private final List<QueuedWatch> watches = new ArrayList<>();
+    private final List<QueuedImageWatch> watches = new ArrayList<>();
     private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
     private boolean isClosed;
 
@@ -45,7 +45,7 @@ public final class ImagePublisher implements AutoCloseable {
             image = newest;
             listeners.forEach(listener -> listener.onSnapshot(newest));
             watches.forEach(watch -> watch.offerSnapshot(newest));
-            watches.removeIf(QueuedWatch::isOver);
+            watches.removeIf(QueuedImageWatch::isClosed);
             served = waitersServedBy(newest);
         }
         served.forEach(waiter -> waiter.future().complete(newest));
@@ -61,14 +61,14 @@ public final class ImagePublisher implements AutoCloseable {
             image = newest;
             listeners.forEach(listener -> listener.onDelta(newest, delta));
             watches.forEach(watch -> watch.offerDelta(newest, delta));
-            watches.removeIf(QueuedWatch::isOver);
+            watches.removeIf(QueuedImageWatch::isClosed);
             served = waitersServedBy(newest);
         }
         served.forEach(waiter -> waiter.future().complete(newest));
     }
 
     /// Tells `listener` the newest image, on this thread, and then every change.
-    public Subscription subscribe(ImageListener listener) {
+    public ImageSubscription subscribe(ImageListener listener) {
         synchronized (lock) {
             listener.onSnapshot(image);
             listeners.add(listener);
@@ -80,12 +80,12 @@ public final class ImagePublisher implements AutoCloseable {
         };
     }
 
-    /// Opens a watch; see [MetadataWatch].
+    /// Opens a watch; see [ImageWatch].
     ///
     /// @param fromOffset the last offset that the reader has seen; empty if none
     /// @param signal told when there is something to poll again; only enqueues
-    public MetadataWatch watch(OptionalLong fromOffset, Runnable signal) {
-        var watch = new QueuedWatch(fromOffset.orElse(0), signal, this::forget);
+    public ImageWatch watch(OptionalLong fromOffset, Runnable signal) {
+        var watch = new QueuedImageWatch(fromOffset.orElse(0), signal, this::removeWatch);
         synchronized (lock) {
             if (isClosed) {
                 watch.drop(DropReason.CLOSING);
@@ -97,7 +97,7 @@ public final class ImagePublisher implements AutoCloseable {
         return watch;
     }
 
-    private void forget(QueuedWatch watch) {
+    private void removeWatch(QueuedImageWatch watch) {
         synchronized (lock) {
             watches.remove(watch);
         }
@@ -125,15 +125,15 @@ public final class ImagePublisher implements AutoCloseable {
     /// Ends every watch and every wait.
     @Override
     public void close() {
-        List<Waiter> left;
+        List<Waiter> remaining;
         synchronized (lock) {
             isClosed = true;
             watches.forEach(watch -> watch.drop(DropReason.CLOSING));
             watches.clear();
-            left = List.copyOf(waiters);
+            remaining = List.copyOf(waiters);
             waiters.clear();
         }
-        left.forEach(
+        remaining.forEach(
                 waiter ->
                         waiter.future().completeExceptionally(new CancellationException("closed")));
     }

@@ -3,8 +3,8 @@ package dev.weir.metadata.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.TopicCreated;
 
@@ -18,16 +18,16 @@ import java.util.concurrent.FutureTask;
 class ConfigKeysTest {
 
     private static final UUID TOPIC = new UUID(1, 2);
-    private static final ConfigScope.Topic OF_TOPIC = new ConfigScope.Topic(TOPIC);
+    private static final ConfigScope.Topic TOPIC_SCOPE = new ConfigScope.Topic(TOPIC);
     private static final ClusterImage IMAGE =
             ClusterImage.EMPTY.with(List.of(new TopicCreated(TOPIC, "orders")));
     private static final ConfigScope CLUSTER = new ConfigScope.Cluster();
 
     @Test
-    void everyDefaultIsAValueOfItsKey() {
+    void everyDefaultValueIsValid() {
         for (var key : ConfigKeys.all()) {
             if (!key.isDefaultDerived()) {
-                assertThat(key.problem(key.defaultText())).as(key.name()).isEmpty();
+                assertThat(key.validate(key.defaultText())).as(key.name()).isEmpty();
             }
             assertThat(key.doc()).as(key.name()).endsWith(".");
             assertThat(ConfigKeys.key(key.name())).contains(key);
@@ -35,46 +35,46 @@ class ConfigKeysTest {
     }
 
     @Test
-    void refusesBadValues() {
-        assertThat(ConfigKeys.problem(OF_TOPIC, "segment.bytes", "1048576")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "segment.bytes", "1048575")).isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "segment.bytes", "1e9")).isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "segment.bytes", "")).isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "durability", "fsync")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "durability", "Fsync").orElseThrow())
+    void rejectsInvalidValues() {
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "segment.bytes", "1048576")).isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "segment.bytes", "1048575")).isPresent();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "segment.bytes", "1e9")).isPresent();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "segment.bytes", "")).isPresent();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "durability", "fsync")).isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "durability", "Fsync").orElseThrow())
                 .contains("one of fsync, replicated");
-        assertThat(ConfigKeys.problem(OF_TOPIC, "min.insync.replicas", "0")).isPresent();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "min.insync.replicas", "0")).isPresent();
     }
 
     @Test
-    void refusesUnknownKeysWithoutRepeatingControlCharacters() {
-        assertThat(ConfigKeys.problem(OF_TOPIC, "no\u001bkey\n", "1").orElseThrow())
+    void rejectsUnknownKeysAndSanitizesThem() {
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "no\u001bkey\n", "1").orElseThrow())
                 .contains("'no?key?'");
-        assertThat(ConfigKeys.problem(OF_TOPIC, "k".repeat(500), "1").orElseThrow().length())
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "k".repeat(500), "1").orElseThrow().length())
                 .isLessThan(150);
-        assertThat(ConfigKeys.problem(OF_TOPIC, "flush.everything", "1")).isPresent();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "flush.everything", "1")).isPresent();
     }
 
     @Test
-    void refusesAKeyWhereItCannotBeSet() {
-        assertThat(ConfigKeys.problem(new ConfigScope.Broker(1), "durability", "fsync"))
+    void rejectsKeyAtUnsupportedLevel() {
+        assertThat(ConfigKeys.validate(new ConfigScope.Broker(1), "durability", "fsync"))
                 .isPresent();
-        assertThat(ConfigKeys.problem(new ConfigScope.Broker(1), "segment.ms", "5")).isEmpty();
-        assertThat(ConfigKeys.problem(ConfigKey.Level.FILE, "durability", "fsync")).isPresent();
+        assertThat(ConfigKeys.validate(new ConfigScope.Broker(1), "segment.ms", "5")).isEmpty();
+        assertThat(ConfigKeys.validate(ConfigKey.Level.FILE, "durability", "fsync")).isPresent();
     }
 
     @Test
-    void theMinimumInSyncIsAMajorityUnlessSetAndNeverMoreThanThereAre() {
+    void minInsyncDefaultsToMajorityAndIsCappedAtReplicationFactor() {
         // Given
-        var set = new ConfigSet(OF_TOPIC, "min.insync.replicas", "5");
+        var set = new ConfigSet(TOPIC_SCOPE, "min.insync.replicas", "5");
         var configs = IMAGE.with(List.of(set)).configs();
         var unset = IMAGE.configs();
 
         // When, Then
-        assertThat(TopicRules.minInsyncReplicas(unset, TOPIC, 1)).isEqualTo(1);
-        assertThat(TopicRules.minInsyncReplicas(unset, TOPIC, 2)).isEqualTo(2);
-        assertThat(TopicRules.minInsyncReplicas(unset, TOPIC, 3)).isEqualTo(2);
-        assertThat(TopicRules.minInsyncReplicas(configs, TOPIC, 3)).isEqualTo(3);
+        assertThat(TopicReplicationConfig.minInsyncReplicas(unset, TOPIC, 1)).isEqualTo(1);
+        assertThat(TopicReplicationConfig.minInsyncReplicas(unset, TOPIC, 2)).isEqualTo(2);
+        assertThat(TopicReplicationConfig.minInsyncReplicas(unset, TOPIC, 3)).isEqualTo(2);
+        assertThat(TopicReplicationConfig.minInsyncReplicas(configs, TOPIC, 3)).isEqualTo(3);
         assertThat(
                         new ConfigResolver(IMAGE, 1, Map.of())
                                 .forTopic(ConfigKeys.MIN_INSYNC_REPLICAS, TOPIC, 3)
@@ -83,13 +83,13 @@ class ConfigKeysTest {
     }
 
     @Test
-    void durabilityIsFsyncUnlessSomeoneSaysOtherwise() {
+    void durabilityDefaultsToFsync() {
         var relaxed = IMAGE.with(List.of(new ConfigSet(CLUSTER, "durability", "replicated")));
-        var again = relaxed.with(List.of(new ConfigSet(OF_TOPIC, "durability", "fsync")));
+        var again = relaxed.with(List.of(new ConfigSet(TOPIC_SCOPE, "durability", "fsync")));
 
-        assertThat(TopicRules.isFsync(IMAGE.configs(), TOPIC)).isTrue();
-        assertThat(TopicRules.isFsync(relaxed.configs(), TOPIC)).isFalse();
-        assertThat(TopicRules.isFsync(again.configs(), TOPIC)).isTrue();
+        assertThat(TopicReplicationConfig.isFsync(IMAGE.configs(), TOPIC)).isTrue();
+        assertThat(TopicReplicationConfig.isFsync(relaxed.configs(), TOPIC)).isFalse();
+        assertThat(TopicReplicationConfig.isFsync(again.configs(), TOPIC)).isTrue();
     }
 
     @Test
@@ -98,8 +98,8 @@ class ConfigKeysTest {
         var task =
                 new FutureTask<>(
                         () ->
-                                ConfigKeys.problem(
-                                        OF_TOPIC,
+                                ConfigKeys.validate(
+                                        TOPIC_SCOPE,
                                         "leader.replication.throttled.replicas",
                                         replicas));
 
@@ -109,20 +109,23 @@ class ConfigKeysTest {
     }
 
     @Test
-    void keepsWhatKafkasProgramsSetUnlessItWouldBeALie() {
-        assertThat(ConfigKeys.problem(OF_TOPIC, "compression.type", "lz4")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "min.cleanable.dirty.ratio", "0.01")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "min.cleanable.dirty.ratio", "2")).isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "leader.replication.throttled.replicas", "0:1,1:2"))
+    void acceptsIgnoredKafkaConfigsUnlessValueIsUnsupported() {
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "compression.type", "lz4")).isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "min.cleanable.dirty.ratio", "0.01")).isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "min.cleanable.dirty.ratio", "2")).isPresent();
+        assertThat(
+                        ConfigKeys.validate(
+                                TOPIC_SCOPE, "leader.replication.throttled.replicas", "0:1,1:2"))
                 .isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "remote.storage.enable", "false")).isEmpty();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "remote.storage.enable", "true").orElseThrow())
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "remote.storage.enable", "false")).isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "remote.storage.enable", "true").orElseThrow())
                 .contains("remote.storage.enable");
-        assertThat(ConfigKeys.problem(OF_TOPIC, "unclean.leader.election.enable", "true"))
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "unclean.leader.election.enable", "true"))
                 .isPresent();
-        assertThat(ConfigKeys.problem(OF_TOPIC, "message.timestamp.type", "NoTime")).isPresent();
-        assertThat(ConfigKeys.kept())
-                .allSatisfy(key -> assertThat(key.problem(key.defaultText())).isEmpty())
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "message.timestamp.type", "NoTime"))
+                .isPresent();
+        assertThat(ConfigKeys.ignored())
+                .allSatisfy(key -> assertThat(key.validate(key.defaultText())).isEmpty())
                 .noneMatch(key -> ConfigKeys.all().contains(key));
     }
 }

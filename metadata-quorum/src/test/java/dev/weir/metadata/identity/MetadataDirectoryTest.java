@@ -27,12 +27,12 @@ class MetadataDirectoryTest {
     private Path directory;
 
     @BeforeEach
-    void namesADirectory() {
+    void resolveDirectory() {
         directory = temporary.resolve("a/b");
     }
 
     @Test
-    void opensWhatWasFormatted() {
+    void opensFormattedDirectory() {
         format();
 
         try (var open = MetadataDirectory.open(directory, 7, IDENTITY.clusterId())) {
@@ -42,7 +42,7 @@ class MetadataDirectoryTest {
     }
 
     @Test
-    void refusesToFormatTwice() {
+    void rejectsSecondFormat() {
         format();
 
         assertThatThrownBy(this::format)
@@ -51,7 +51,7 @@ class MetadataDirectoryTest {
     }
 
     @Test
-    void refusesToFormatADirectoryThatHoldsAnything() throws IOException {
+    void rejectsFormattingNonEmptyDirectory() throws IOException {
         Files.createDirectories(directory);
         Files.createFile(directory.resolve("something"));
 
@@ -77,14 +77,14 @@ class MetadataDirectoryTest {
     }
 
     @Test
-    void refusesAMissingDirectory() {
+    void rejectsMissingDirectory() {
         assertThatThrownBy(() -> MetadataDirectory.open(directory, 7, null))
                 .isInstanceOf(QuorumException.NotFormatted.class)
                 .hasMessageContaining("weir format");
     }
 
     @Test
-    void refusesAnotherCluster() {
+    void rejectsOtherClusterId() {
         format();
         var expected = new UUID(9, 9);
 
@@ -95,7 +95,7 @@ class MetadataDirectoryTest {
     }
 
     @Test
-    void refusesAnotherNode() {
+    void rejectsOtherNodeId() {
         format();
 
         assertThatThrownBy(() -> MetadataDirectory.open(directory, 8, null))
@@ -104,7 +104,7 @@ class MetadataDirectoryTest {
     }
 
     @Test
-    void refusesASecondHolderAndKeepsTheFirstOnesLock() {
+    void rejectsSecondOpenAndKeepsLock() {
         format();
         try (var open = MetadataDirectory.open(directory, 7, null)) {
             for (var attempt = 0; attempt < 2; attempt++) {
@@ -118,7 +118,7 @@ class MetadataDirectoryTest {
     }
 
     @Test
-    void isNotLockedAfterARefusedOpen() {
+    void releasesLockAfterFailedOpen() {
         format();
 
         assertThatThrownBy(() -> MetadataDirectory.open(directory, 8, null))
@@ -142,7 +142,7 @@ class MetadataDirectoryTest {
                 "version=1\ncluster.id=00000000-0000-0001-0000-000000000002\nnode.id=7\nx=y\n"
                         + "directory.id=00000000-0000-0003-0000-000000000004\nformatted=true\n",
             })
-    void refusesAMetaPropertiesThatFormatDidNotWrite(String content) throws IOException {
+    void rejectsMalformedMetaProperties(String content) throws IOException {
         format();
         Files.writeString(directory.resolve("meta.properties"), content);
 

@@ -20,10 +20,10 @@ class ImageSnapshotCodecTest {
     private static final long SEEDS = 30;
 
     @Test
-    void readsBackEveryImageAndWritesTheSameBytes() throws IOException {
+    void everyImageRoundTripsToSameBytes() throws IOException {
         for (var seed = 1L; seed <= SEEDS; seed++) {
             // Given
-            var image = new RandomHistory(seed).image(60);
+            var image = new RandomMetadataLog(seed).image(60);
 
             // When
             var bytes = bytes(image);
@@ -36,10 +36,10 @@ class ImageSnapshotCodecTest {
     }
 
     @Test
-    void aReplicaThatStartsFromASnapshotEndsWithTheSameImage() throws IOException {
+    void replicaStartingFromSnapshotReachesSameImage() throws IOException {
         for (var seed = 1L; seed <= SEEDS; seed++) {
             // Given
-            var history = new RandomHistory(seed);
+            var history = new RandomMetadataLog(seed);
             var early = history.image(30);
 
             // When
@@ -61,7 +61,7 @@ class ImageSnapshotCodecTest {
     void replayingTheRecordsOfEachDeltaGivesTheImage() {
         for (var seed = 1L; seed <= SEEDS; seed++) {
             // Given
-            var history = new RandomHistory(seed);
+            var history = new RandomMetadataLog(seed);
             var replayed = ClusterImage.EMPTY;
 
             for (var i = 0; i < 60; i++) {
@@ -76,16 +76,18 @@ class ImageSnapshotCodecTest {
                     assertThat(replayed.topics()).as("seed %d", seed).isEqualTo(image.topics());
                     assertThat(replayed.brokers()).as("seed %d", seed).isEqualTo(image.brokers());
                     assertThat(replayed.configs()).as("seed %d", seed).isEqualTo(image.configs());
-                    assertThat(changed(before, image, delta)).as("seed %d", seed).isTrue();
+                    assertThat(deltaCoversChanges(before, image, delta))
+                            .as("seed %d", seed)
+                            .isTrue();
                 }
             }
         }
     }
 
     @Test
-    void refusesEveryTruncatedSnapshot() throws IOException {
+    void rejectsEveryTruncatedSnapshot() throws IOException {
         // Given
-        var whole = bytes(new RandomHistory(7).image(40));
+        var whole = bytes(new RandomMetadataLog(7).image(40));
 
         for (var length = 0; length < whole.length; length++) {
             // When
@@ -99,9 +101,9 @@ class ImageSnapshotCodecTest {
     }
 
     @Test
-    void refusesEveryFlippedByte() throws IOException {
+    void rejectsEveryFlippedByte() throws IOException {
         // Given
-        var whole = bytes(new RandomHistory(7).image(20));
+        var whole = bytes(new RandomMetadataLog(7).image(20));
 
         for (var at = 0; at < whole.length; at++) {
             // When
@@ -116,7 +118,7 @@ class ImageSnapshotCodecTest {
     }
 
     @Test
-    void keepsTheBytesOfAnEmptyImage() throws IOException {
+    void emptyImageMatchesGoldenBytes() throws IOException {
         var activated = (Applied) ClusterImage.EMPTY.apply(MetadataBatch.activation(2, 1), 2, 3);
 
         assertThat(bytes(activated.image()))
@@ -125,7 +127,8 @@ class ImageSnapshotCodecTest {
     }
 
     /// Whether the delta names every topic, broker and scope that differs.
-    private static boolean changed(ClusterImage before, ClusterImage after, ImageDelta delta) {
+    private static boolean deltaCoversChanges(
+            ClusterImage before, ClusterImage after, ImageDelta delta) {
         for (var topic : after.topics().all()) {
             var old = before.topics().topic(topic.topicId());
             if (old.isEmpty() != delta.createdTopics().contains(topic.topicId())) {

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.ControllerSettings;
-import dev.weir.metadata.controller.core.Refusal;
-import dev.weir.metadata.history.ImageAt;
+import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.ProposalOutcome;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
-import dev.weir.metadata.watch.WatchEvent;
+import dev.weir.metadata.watch.ImageWatchEvent;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,23 +37,23 @@ class MetadataQuorumTest {
 
     @TempDir private Path temporary;
 
-    private final List<RunningNode> running = new ArrayList<>();
+    private final List<QuorumTestNode> running = new ArrayList<>();
     private Path directory;
 
     @BeforeEach
-    void formats() {
+    void formatDirectory() {
         directory = temporary.resolve("quorum");
-        MetadataQuorum.format(directory, UUID.randomUUID(), RunningNode.NODE);
+        MetadataQuorum.format(directory, UUID.randomUUID(), QuorumTestNode.NODE);
     }
 
     @AfterEach
-    void closesAndSawNoHalt() {
-        running.forEach(RunningNode::close);
+    void closeAndAssertNoHalt() {
+        running.forEach(QuorumTestNode::close);
         assertThat(running).allSatisfy(node -> assertThat(node.halts()).isEmpty());
     }
 
     @Test
-    void aCommittedTopicIsInTheImageWhenItsCallerHears() {
+    void topicIsInImageWhenCreateCompletes() {
         var node = start(directory).withBroker();
 
         var offset = node.createTopic("orders");
@@ -62,7 +62,7 @@ class MetadataQuorumTest {
         assertThat(node.quorum().image().offset()).isEqualTo(offset);
         var status = node.quorum().status();
         assertThat(status.role()).isEqualTo(QuorumStatus.Role.LEADER);
-        assertThat(status.leaderId()).hasValue(RunningNode.NODE);
+        assertThat(status.leaderId()).hasValue(QuorumTestNode.NODE);
         assertThat(status.isHealthy()).isTrue();
         assertThat(status.metadataOffset()).isEqualTo(offset);
         assertThat(status.commitIndex()).isGreaterThanOrEqualTo(offset);
@@ -72,15 +72,15 @@ class MetadataQuorumTest {
     }
 
     @Test
-    void refusesASecondTopicOfTheSameName() {
+    void rejectsDuplicateTopicName() {
         var node = start(directory).withBroker();
         node.createTopic("orders");
 
-        var outcome = node.submit(RunningNode.createTopicCommand("orders", 1));
+        var outcome = node.submit(QuorumTestNode.createTopicCommand("orders", 1));
 
-        assertThat(outcome).isInstanceOf(CommandOutcome.Refused.class);
-        assertThat(((CommandOutcome.Refused) outcome).refusal().code())
-                .isEqualTo(Refusal.Code.TOPIC_EXISTS);
+        assertThat(outcome).isInstanceOf(CommandOutcome.Rejected.class);
+        assertThat(((CommandOutcome.Rejected) outcome).rejection().code())
+                .isEqualTo(CommandRejection.Code.TOPIC_EXISTS);
     }
 
     @Test
@@ -98,24 +98,28 @@ class MetadataQuorumTest {
         var third = start(killed);
         assertThat(third.topics()).containsExactly("a", "b");
         assertThat(third.quorum().history().imageAt(before.offset()))
-                .isEqualTo(new ImageAt.Found(before));
+                .isEqualTo(new ImageLookupResult.Found(before));
     }
 
     @Test
-    void showsTheImageBeforeATopicExistedAlsoAfterKillPurgeAndRestart() throws IOException {
+    void historySurvivesKillPurgeAndRestart() throws IOException {
         // Segments of 16 KiB and snapshots every 20 entries, so that the log really is purged.
-        var tuning = QuorumConfigs.tuning(new QuorumConfig.Snapshots(20, 1, 3_600_000, 16 << 10));
-        var first = start(QuorumConfigs.with(tuning, RunningNode.config(directory))).withBroker();
+        var tuning =
+                QuorumConfigFixtures.tuning(
+                        new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 16 << 10));
+        var first =
+                start(QuorumConfigFixtures.with(tuning, QuorumTestNode.config(directory)))
+                        .withBroker();
         var atA = first.createTopic("a");
         var images = new ArrayList<ClusterImage>();
         for (var i = 0; i < 60; i++) {
-            first.committed(RunningNode.createTopicCommand("t" + i, 40));
+            first.committed(QuorumTestNode.createTopicCommand("t" + i, 40));
             images.add(first.quorum().image());
         }
-        Await.until("purged", () -> !logFiles(directory).contains("log_0-"));
+        QuorumAwait.until("purged", () -> !logFiles(directory).contains("log_0-"));
         var killed = kill(first);
 
-        var second = start(QuorumConfigs.with(tuning, RunningNode.config(killed)));
+        var second = start(QuorumConfigFixtures.with(tuning, QuorumTestNode.config(killed)));
 
         var history = second.quorum().history();
         assertThat(found(history.imageAt(atA - 1)).topics().topic("a")).isEmpty();
@@ -124,23 +128,23 @@ class MetadataQuorumTest {
                 .allSatisfy(
                         image ->
                                 assertThat(history.imageAt(image.offset()))
-                                        .isEqualTo(new ImageAt.Found(image)));
+                                        .isEqualTo(new ImageLookupResult.Found(image)));
         assertThat(history.imageAt(Long.MAX_VALUE))
-                .isEqualTo(new ImageAt.Unavailable(0, second.quorum().image().offset()));
+                .isEqualTo(new ImageLookupResult.Unavailable(0, second.quorum().image().offset()));
     }
 
     @Test
-    void aWatchSeesATopicComeIntoBeing() {
+    void watchReportsTopicCreation() {
         var node = start(directory).withBroker();
         var watch = node.quorum().watch(OptionalLong.empty(), () -> {});
         var before = watch.poll();
 
         var offset = node.createTopic("orders");
 
-        assertThat(before).containsInstanceOf(WatchEvent.Snapshot.class);
+        assertThat(before).containsInstanceOf(ImageWatchEvent.Snapshot.class);
         var seen = new ArrayList<Long>();
         for (var event = watch.poll(); event.isPresent(); event = watch.poll()) {
-            var delta = (WatchEvent.Delta) event.get();
+            var delta = (ImageWatchEvent.Delta) event.get();
             if (!delta.delta().createdTopics().isEmpty()) {
                 seen.add(delta.delta().offset());
             }
@@ -149,7 +153,7 @@ class MetadataQuorumTest {
     }
 
     @Test
-    void skipsABatchOfAnEarlierActivationAndGoesOnDeciding() {
+    void skipsBatchOfEarlierActivationAndStaysActive() {
         start(directory).close();
         var node = start(directory).withBroker();
         var image = node.quorum().image();
@@ -159,7 +163,8 @@ class MetadataQuorumTest {
                         1,
                         List.of(new FeatureLevelSet("stale", 1)));
 
-        var outcome = Await.get(node.quorum().log().propose(MetadataBatchCodec.encode(stale)));
+        var outcome =
+                QuorumAwait.get(node.quorum().log().propose(MetadataBatchCodec.encode(stale)));
 
         assertThat(outcome).isInstanceOf(ProposalOutcome.Skipped.class);
         assertThat(node.quorum().image().features()).doesNotContainKey("stale");
@@ -168,33 +173,35 @@ class MetadataQuorumTest {
     }
 
     @Test
-    void fencesABrokerThatFallsSilent() {
+    void fencesBrokerWithoutHeartbeats() {
         var settings = new ControllerSettings(700, 50, 50, 512, 16 << 20, 1_024, 1, 100, 1_000);
-        var config = RunningNode.config(directory);
-        var node = start(QuorumConfigs.with(QuorumConfigs.tuning(settings), config)).withBroker();
+        var config = QuorumTestNode.config(directory);
+        var node =
+                start(QuorumConfigFixtures.with(QuorumConfigFixtures.tuning(settings), config))
+                        .withBroker();
 
         node.stopHeartbeats();
 
-        Await.until("fenced", () -> isFenced(node));
+        QuorumAwait.until("fenced", () -> isFenced(node));
     }
 
     @Test
-    void fencesABrokerWhoseStreamClosedAndWhosePortRefuses() {
+    void fencesBrokerWhenStreamClosesAndConnectionIsRefused() {
         var node = start(directory).withBroker();
 
         node.stopHeartbeats();
         node.session().close();
 
-        Await.until("fenced", () -> isFenced(node));
+        QuorumAwait.until("fenced", () -> isFenced(node));
     }
 
     @Test
-    void aSessionIsToldToTheControllerOfTheNextActivation() throws Exception {
+    void sessionSurvivesControllerReactivation() throws Exception {
         var node = start(directory).withBroker();
         var activation = node.quorum().image().activation().activationId();
 
         node.quorum().stepDown();
-        Await.until(
+        QuorumAwait.until(
                 "active again",
                 () ->
                         node.quorum().image().activation().activationId() > activation
@@ -205,63 +212,63 @@ class MetadataQuorumTest {
     }
 
     @Test
-    void answersEveryoneWhenItCloses() {
+    void closeCompletesAllPendingCommands() {
         var node = start(directory).withBroker();
-        var answers = new ArrayList<CommandOutcome>();
+        var outcomes = new ArrayList<CommandOutcome>();
         var stages = new ArrayList<CompletionStage<CommandOutcome>>();
         for (var i = 0; i < 200; i++) {
             stages.add(
                     node.quorum()
                             .gateway()
                             .submit(
-                                    RunningNode.createTopicCommand("t" + i, 1),
+                                    QuorumTestNode.createTopicCommand("t" + i, 1),
                                     Duration.ofSeconds(10)));
         }
 
         node.close();
 
-        stages.forEach(stage -> answers.add(Await.get(stage)));
-        var created = answers.stream().filter(CommandOutcome.Committed.class::isInstance).count();
+        stages.forEach(stage -> outcomes.add(QuorumAwait.get(stage)));
+        var created = outcomes.stream().filter(CommandOutcome.Committed.class::isInstance).count();
         assertThat(node.topics()).hasSizeGreaterThanOrEqualTo((int) created);
         assertThat(
-                        Await.get(
+                        QuorumAwait.get(
                                 node.quorum()
                                         .gateway()
                                         .submit(
-                                                RunningNode.createTopicCommand("late", 1),
+                                                QuorumTestNode.createTopicCommand("late", 1),
                                                 Duration.ofSeconds(1))))
                 .isInstanceOf(CommandOutcome.NotController.class);
     }
 
-    private RunningNode start(Path from) {
-        return start(RunningNode.config(from));
+    private QuorumTestNode start(Path from) {
+        return start(QuorumTestNode.config(from));
     }
 
-    private RunningNode start(QuorumConfig config) {
-        var node = RunningNode.start(config);
+    private QuorumTestNode start(QuorumConfig config) {
+        var node = QuorumTestNode.start(config);
         running.add(node);
         return node;
     }
 
     /// What a kill would leave: nothing is closed, nothing snapshotted.
-    private Path kill(RunningNode node) {
+    private Path kill(QuorumTestNode node) {
         var copy = temporary.resolve("killed");
-        CopiedDirectory.copy(directory, copy);
+        LiveDirectoryCopier.copy(directory, copy);
         node.close();
         return copy;
     }
 
-    private static boolean isFenced(RunningNode node) {
-        return node.quorum().image().brokers().broker(RunningNode.NODE).orElseThrow().isFenced();
+    private static boolean isFenced(QuorumTestNode node) {
+        return node.quorum().image().brokers().broker(QuorumTestNode.NODE).orElseThrow().isFenced();
     }
 
     /// The image just before the node's own activation, for comparison with one of an earlier life.
-    private static ClusterImage withoutActivation(RunningNode node, ClusterImage before) {
+    private static ClusterImage withoutActivation(QuorumTestNode node, ClusterImage before) {
         return found(node.quorum().history().imageAt(before.offset()));
     }
 
-    private static ClusterImage found(ImageAt at) {
-        return ((ImageAt.Found) at).image();
+    private static ClusterImage found(ImageLookupResult at) {
+        return ((ImageLookupResult.Found) at).image();
     }
 
     private static List<String> logFiles(Path directory) {

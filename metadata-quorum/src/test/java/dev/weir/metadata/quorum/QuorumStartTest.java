@@ -34,62 +34,63 @@ class QuorumStartTest {
     private DirectoryIdentity identity;
 
     @BeforeEach
-    void formats() {
+    void formatDirectory() {
         directory = temporary.resolve("quorum");
-        identity = MetadataQuorum.format(directory, UUID.randomUUID(), RunningNode.NODE);
+        identity = MetadataQuorum.format(directory, UUID.randomUUID(), QuorumTestNode.NODE);
     }
 
     @Test
-    void refusesADirectoryThatWasNeverFormatted() {
-        assertRefused(
-                RunningNode.config(temporary.resolve("other")), QuorumException.NotFormatted.class);
+    void rejectsUnformattedDirectory() {
+        assertStartFails(
+                QuorumTestNode.config(temporary.resolve("other")),
+                QuorumException.NotFormatted.class);
     }
 
     @Test
-    void refusesADirectoryOfAnotherCluster() {
-        assertRefused(
-                QuorumConfigs.with(UUID.randomUUID(), RunningNode.config(directory)),
+    void rejectsDirectoryOfAnotherCluster() {
+        assertStartFails(
+                QuorumConfigFixtures.with(UUID.randomUUID(), QuorumTestNode.config(directory)),
                 QuorumException.ForeignDirectory.class);
     }
 
     @Test
-    void refusesADirectoryOfAnotherNode() {
-        assertRefused(
-                QuorumConfigs.alone(directory, 9, 0, new SimpleMeterRegistry()),
+    void rejectsDirectoryOfAnotherNode() {
+        assertStartFails(
+                QuorumConfigFixtures.singleVoter(directory, 9, 0, new SimpleMeterRegistry()),
                 QuorumException.ForeignDirectory.class);
     }
 
     @Test
-    void refusesADirectoryWithAnotherClustersGroup() throws IOException {
+    void rejectsForeignRaftGroup() throws IOException {
         Files.createDirectories(directory.resolve("raft/" + UUID.randomUUID()));
 
-        assertRefused(RunningNode.config(directory), QuorumException.ForeignDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.ForeignDirectory.class);
     }
 
     @Test
-    void refusesADirectoryWhoseRaftPartWasRemoved() throws IOException {
+    void rejectsMissingRaftDirectory() throws IOException {
         delete(directory.resolve("raft"));
 
-        assertRefused(RunningNode.config(directory), QuorumException.WipedDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.WipedDirectory.class);
     }
 
     @Test
-    void refusesADirectoryWhoseVoteWasRemoved() throws IOException {
+    void rejectsMissingVoteFile() throws IOException {
         Files.delete(vote());
 
-        assertRefused(RunningNode.config(directory), QuorumException.WipedDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.WipedDirectory.class);
     }
 
     @Test
-    void refusesADirectoryWhoseVoteAFullDiskEmptied() throws IOException {
+    void rejectsEmptyVoteFile() throws IOException {
         Files.write(vote(), new byte[0]);
 
-        assertRefused(RunningNode.config(directory), QuorumException.WipedDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.WipedDirectory.class);
     }
 
     @Test
-    void refusesADirectoryWhoseLogWasRemoved() throws IOException {
-        RunningNode.start(RunningNode.config(directory)).close();
+    void rejectsMissingLog() throws IOException {
+        QuorumTestNode.start(QuorumTestNode.config(directory)).close();
         try (var files = Files.list(vote().getParent())) {
             for (var file : files.toList()) {
                 if (file.getFileName().toString().startsWith("log_")) {
@@ -100,43 +101,43 @@ class QuorumStartTest {
         delete(group().resolve("sm"));
         Files.createDirectory(group().resolve("sm"));
 
-        assertRefused(RunningNode.config(directory), QuorumException.WipedDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.WipedDirectory.class);
     }
 
     @Test
-    void refusesADamagedSnapshot() throws IOException {
-        RunningNode.start(RunningNode.config(directory)).close();
+    void rejectsCorruptSnapshot() throws IOException {
+        QuorumTestNode.start(QuorumTestNode.config(directory)).close();
         flipAByteIn(group().resolve("sm"), "snapshot.");
 
-        assertRefused(RunningNode.config(directory), QuorumException.StartFailed.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.StartFailed.class);
     }
 
     @Test
-    void refusesALogThatIsDamagedInItsMiddle() throws IOException {
+    void rejectsLogCorruptedInTheMiddle() throws IOException {
         var killed = temporary.resolve("killed");
-        try (var node = RunningNode.start(RunningNode.config(directory)).withBroker()) {
+        try (var node = QuorumTestNode.start(QuorumTestNode.config(directory)).withBroker()) {
             node.createTopic("a");
-            CopiedDirectory.copy(directory, killed);
+            LiveDirectoryCopier.copy(directory, killed);
         }
         flipAByteIn(killed.resolve("raft/" + identity.clusterId() + "/current"), "log_");
 
-        assertRefused(RunningNode.config(killed), QuorumException.StartFailed.class);
+        assertStartFails(QuorumTestNode.config(killed), QuorumException.StartFailed.class);
     }
 
     @Test
-    void startsWithAListOfVotersThatCannotBeRead() throws IOException {
-        RunningNode.start(RunningNode.config(directory)).close();
+    void quarantinesUnreadableVotersFileAndStarts() throws IOException {
+        QuorumTestNode.start(QuorumTestNode.config(directory)).close();
         var voters = vote().resolveSibling("raft-meta.conf");
         Files.write(voters, new byte[] {1, 2, 3});
 
-        RunningNode.start(RunningNode.config(directory)).close();
+        QuorumTestNode.start(QuorumTestNode.config(directory)).close();
 
         assertThat(vote().resolveSibling("raft-meta.conf.damaged")).exists();
     }
 
     @Test
-    void namesTheListOfVotersThatLacksThisOne() throws IOException {
-        RunningNode.start(RunningNode.config(directory)).close();
+    void reportsVotersFileThatLacksThisVoter() throws IOException {
+        QuorumTestNode.start(QuorumTestNode.config(directory)).close();
         var voters = vote().resolveSibling("raft-meta.conf");
         var content = Files.readAllBytes(voters);
         var id = identity.directoryId().toString().getBytes(StandardCharsets.US_ASCII);
@@ -146,49 +147,51 @@ class QuorumStartTest {
         content[at] = (byte) (content[at] == '1' ? '2' : '1');
         Files.write(voters, content);
 
-        assertThatThrownBy(() -> RunningNode.start(RunningNode.config(directory)))
+        assertThatThrownBy(() -> QuorumTestNode.start(QuorumTestNode.config(directory)))
                 .isInstanceOf(QuorumException.StartFailed.class)
                 .hasMessageContaining(voters + " is damaged");
     }
 
     @Test
-    void refusesADirectoryThatIsInUse() {
-        try (var node = RunningNode.start(RunningNode.config(directory))) {
-            assertRefused(RunningNode.config(directory), QuorumException.DirectoryLocked.class);
+    void rejectsLockedDirectory() {
+        try (var node = QuorumTestNode.start(QuorumTestNode.config(directory))) {
+            assertStartFails(
+                    QuorumTestNode.config(directory), QuorumException.DirectoryLocked.class);
             assertThat(node.quorum().status().isHealthy()).isTrue();
         }
     }
 
     @Test
-    void refusesATakenPortAndStartsOnceItIsFree() throws IOException {
+    void failsOnPortInUseAndStartsOnceItIsFree() throws IOException {
         int port;
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = taken.getLocalPort();
-            assertRefused(
-                    QuorumConfigs.alone(
-                            directory, RunningNode.NODE, port, new SimpleMeterRegistry()),
-                    QuorumException.PortTaken.class);
+            assertStartFails(
+                    QuorumConfigFixtures.singleVoter(
+                            directory, QuorumTestNode.NODE, port, new SimpleMeterRegistry()),
+                    QuorumException.BindFailed.class);
         }
 
         var config =
-                QuorumConfigs.alone(directory, RunningNode.NODE, port, new SimpleMeterRegistry());
-        try (var node = RunningNode.start(config)) {
+                QuorumConfigFixtures.singleVoter(
+                        directory, QuorumTestNode.NODE, port, new SimpleMeterRegistry());
+        try (var node = QuorumTestNode.start(config)) {
             assertThat(node.quorum().port()).isEqualTo(port);
         }
     }
 
     @Test
-    void givesTheDirectoryBackAfterARefusedStart() throws IOException {
+    void releasesDirectoryLockAfterFailedStart() throws IOException {
         Files.createDirectories(directory.resolve("raft/" + UUID.randomUUID()));
-        assertRefused(RunningNode.config(directory), QuorumException.ForeignDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.ForeignDirectory.class);
 
-        assertRefused(RunningNode.config(directory), QuorumException.ForeignDirectory.class);
+        assertStartFails(QuorumTestNode.config(directory), QuorumException.ForeignDirectory.class);
     }
 
-    private static void assertRefused(
+    private static void assertStartFails(
             QuorumConfig config, Class<? extends QuorumException> exception) {
-        var halts = new RecordedHalts();
-        assertThatThrownBy(() -> MetadataQuorum.start(config, ConfigKeys::problem, halts))
+        var halts = new RecordingHaltCallback();
+        assertThatThrownBy(() -> MetadataQuorum.start(config, ConfigKeys::validate, halts))
                 .isInstanceOf(exception)
                 .hasMessageNotContaining("\n");
         assertThat(halts.reasons()).isEmpty();

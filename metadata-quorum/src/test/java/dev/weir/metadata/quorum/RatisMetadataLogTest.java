@@ -36,27 +36,27 @@ class RatisMetadataLogTest {
 
     @TempDir private Path temporary;
 
-    private final RecordedHalts halts = new RecordedHalts();
+    private final RecordingHaltCallback halts = new RecordingHaltCallback();
     private final List<AutoCloseable> open = new ArrayList<>();
     private Path directory;
 
     @BeforeEach
-    void formatsADirectory() {
+    void formatDirectory() {
         directory = temporary.resolve("quorum");
         MetadataQuorum.format(directory, UUID.randomUUID(), NODE);
     }
 
     @AfterEach
-    void closesWhatIsOpen() throws Exception {
+    void closeAll() throws Exception {
         for (var closeable : open.reversed()) {
             closeable.close();
         }
     }
 
     @Test
-    void appliesWhatWasProposedInOrder() {
-        var listener = new RecordingListener();
-        var log = lead(config(directory), listener);
+    void appliesProposalsInOrder() {
+        var listener = new RecordingLogListener();
+        var log = startLeader(config(directory), listener);
 
         var outcomes = proposeAll(log, "a", "b", "c");
 
@@ -67,9 +67,9 @@ class RatisMetadataLogTest {
     }
 
     @Test
-    void answersSkippedWhereTheListenerRefuses() {
-        var listener = new RecordingListener();
-        var log = lead(config(directory), listener);
+    void returnsSkippedWhenListenerSkipsBatch() {
+        var listener = new RecordingLogListener();
+        var log = startLeader(config(directory), listener);
 
         var outcomes = proposeAll(log, "a", "xb", "c");
 
@@ -78,34 +78,35 @@ class RatisMetadataLogTest {
     }
 
     @Test
-    void isReadyOnlyAfterEverythingOfEarlierTermsWasReplayed() {
-        var first = new RecordingListener();
-        var log = lead(config(directory), first);
+    void becomesReadyOnlyAfterReplayingEarlierTerms() {
+        var first = new RecordingLogListener();
+        var log = startLeader(config(directory), first);
         proposeAll(log, "a", "b");
         var copy = copyWhileRunning();
 
-        var second = new RecordingListener();
-        lead(config(copy), second);
+        var second = new RecordingLogListener();
+        startLeader(config(copy), second);
 
         assertThat(second.events()).containsExactly("applied a", "applied b", "ready");
     }
 
     @Test
     void restartsFromASnapshotWhenTheLogBeforeItIsPurged() throws IOException {
-        var listener = new RecordingListener();
+        var listener = new RecordingLogListener();
         var config =
-                QuorumConfigs.with(
-                        QuorumConfigs.tuning(new QuorumConfig.Snapshots(20, 1, 3_600_000, 1 << 20)),
+                QuorumConfigFixtures.with(
+                        QuorumConfigFixtures.tuning(
+                                new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 1 << 20)),
                         config(directory));
-        var log = lead(config, listener);
+        var log = startLeader(config, listener);
         // Purging works by whole segments, here of 1 MiB.
         var large = "l".repeat(100 * 1024);
         IntStream.range(0, 60).forEach(i -> proposeAll(log, large));
-        Await.until("purged", () -> !segmentFiles(directory).contains("log_0-"));
+        QuorumAwait.until("purged", () -> !segmentFiles(directory).contains("log_0-"));
         var copy = copyWhileRunning();
 
-        var second = new RecordingListener();
-        lead(config(copy), second);
+        var second = new RecordingLogListener();
+        startLeader(config(copy), second);
 
         assertThat(second.events().getFirst()).isEqualTo("restored");
         assertThat(second.texts()).hasSize(60);
@@ -114,8 +115,8 @@ class RatisMetadataLogTest {
 
     @Test
     void snapshotsOnRequestAndOnClose() {
-        var listener = new RecordingListener();
-        var log = lead(config(directory), listener);
+        var listener = new RecordingLogListener();
+        var log = startLeader(config(directory), listener);
         proposeAll(log, "a");
 
         assertThat(log.snapshot()).isTrue();
@@ -129,19 +130,19 @@ class RatisMetadataLogTest {
 
     @Test
     void haltsWhenAnEntryCannotBeApplied() {
-        var log = lead(config(directory), new RecordingListener());
+        var log = startLeader(config(directory), new RecordingLogListener());
 
-        log.propose(RecordingListener.bytes("boom"));
+        log.propose(RecordingLogListener.bytes("boom"));
 
-        Await.until("halted", () -> !halts.reasons().isEmpty());
+        QuorumAwait.until("halted", () -> !halts.reasons().isEmpty());
         assertThat(halts.reasons().getFirst()).contains("cannot apply metadata at offset");
     }
 
     @Test
-    void leavesNoThreadOfTheLibraryThatLooksForPauses() {
-        lead(config(directory), new RecordingListener());
+    void stopsRatisPauseMonitorThread() {
+        startLeader(config(directory), new RecordingLogListener());
 
-        Await.until(
+        QuorumAwait.until(
                 "the watch for pauses ended",
                 () ->
                         Thread.getAllStackTraces().keySet().stream()
@@ -150,27 +151,27 @@ class RatisMetadataLogTest {
 
     @Test
     void ratisUsesTheAdaptiveTimeouts() {
-        var log = lead(config(directory), new RecordingListener());
+        var log = startLeader(config(directory), new RecordingLogListener());
 
         assertThat(log.timeouts().isInstalled()).isTrue();
     }
 
     @Test
-    void refusesAPortThatIsInUse() throws IOException {
+    void failsWhenPortIsInUse() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var config =
-                    QuorumConfigs.alone(
+                    QuorumConfigFixtures.singleVoter(
                             directory, NODE, taken.getLocalPort(), new SimpleMeterRegistry());
 
-            assertThatThrownBy(() -> start(config, new RecordingListener()))
-                    .isInstanceOf(QuorumException.PortTaken.class)
+            assertThatThrownBy(() -> start(config, new RecordingLogListener()))
+                    .isInstanceOf(QuorumException.BindFailed.class)
                     .hasMessageContaining("127.0.0.1:" + taken.getLocalPort());
         }
     }
 
     @Test
-    void servesVotersOnlyOnItsPort() throws Exception {
-        var log = lead(config(directory), new RecordingListener());
+    void deniesAdminCallsOnQuorumPort() throws Exception {
+        var log = startLeader(config(directory), new RecordingLogListener());
         var channel =
                 org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder.forAddress(
                                 "127.0.0.1", log.port())
@@ -192,12 +193,12 @@ class RatisMetadataLogTest {
     }
 
     @Test
-    void bringsItsMetersAndTakesThemAway() {
+    void registersAndRemovesMeters() {
         var meters = new SimpleMeterRegistry();
-        var config = QuorumConfigs.alone(directory, NODE, 0, meters);
+        var config = QuorumConfigFixtures.singleVoter(directory, NODE, 0, meters);
         var peerId = MetadataDirectory.identityOf(directory).peerId();
         MicrometerMetricRegistries.route(peerId, meters);
-        var log = lead(config, new RecordingListener());
+        var log = startLeader(config, new RecordingLogListener());
         proposeAll(log, "a");
 
         var syncs = meters.find("ratis.log_worker.syncTime").timer();
@@ -212,38 +213,38 @@ class RatisMetadataLogTest {
     }
 
     private QuorumConfig config(Path of) {
-        return QuorumConfigs.alone(of, NODE);
+        return QuorumConfigFixtures.singleVoter(of, NODE);
     }
 
-    private RatisMetadataLog start(QuorumConfig config, RecordingListener listener) {
+    private RatisMetadataLog start(QuorumConfig config, RecordingLogListener listener) {
         var held = MetadataDirectory.open(config.directory(), NODE, null);
         open.add(held);
         RaftGroupDirectory.check(held);
         var log =
                 RatisMetadataLog.start(
-                        config, held, listener, QuorumConfigs.gate(held, halts), halts);
+                        config, held, listener, QuorumConfigFixtures.gate(held, halts), halts);
         open.add(log);
         return log;
     }
 
-    private RatisMetadataLog lead(QuorumConfig config, RecordingListener listener) {
+    private RatisMetadataLog startLeader(QuorumConfig config, RecordingLogListener listener) {
         var log = start(config, listener);
-        Await.until("leader", listener::isReady);
+        QuorumAwait.until("leader", listener::isReady);
         return log;
     }
 
     private static List<ProposalOutcome> proposeAll(RatisMetadataLog log, String... texts) {
         var stages = new ArrayList<CompletionStage<ProposalOutcome>>();
         for (var text : texts) {
-            stages.add(log.propose(RecordingListener.bytes(text)));
+            stages.add(log.propose(RecordingLogListener.bytes(text)));
         }
-        return stages.stream().map(Await::get).toList();
+        return stages.stream().map(QuorumAwait::get).toList();
     }
 
     /// What a kill would leave: nothing is closed, nothing snapshotted.
     private Path copyWhileRunning() {
         var copy = temporary.resolve("copy");
-        CopiedDirectory.copy(directory, copy);
+        LiveDirectoryCopier.copy(directory, copy);
         return copy;
     }
 

@@ -22,7 +22,8 @@ import java.util.Optional;
 class StaleVoterTest {
 
     private static final QuorumConfig.Tuning TUNING =
-            QuorumConfigs.tuning(400, new QuorumConfig.Snapshots(20, 1, 3_600_000, 4 << 10));
+            QuorumConfigFixtures.tuning(
+                    400, new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 4 << 10));
 
     @TempDir private Path temporary;
     private VoterCluster cluster;
@@ -50,20 +51,20 @@ class StaleVoterTest {
 
         var stale = cluster.start(1).quorum();
         var behind = cluster.start(3).quorum();
-        Await.until("the stale disk is recognized", stale::isStale);
-        assertThat(stale.admissionObstacle().orElseThrow()).contains("stale", "node 2");
+        QuorumAwait.until("the stale disk is recognized", stale::isStale);
+        assertThat(stale.admissionBlocker().orElseThrow()).contains("stale", "node 2");
         assertThat(behind.leaderHint()).isEmpty();
 
         // The finding survives a restart.
         var file = new VoterStateFile(cluster.directory(1));
-        Await.until("the finding is persisted", () -> file.read().isStale());
+        QuorumAwait.until("the finding is persisted", () -> file.read().isStale());
         cluster.stop(1);
         var restarted = cluster.start(1).quorum();
         assertThat(restarted.isStale()).isTrue();
 
         cluster.start(2);
         awaitEverywhere("2");
-        Await.until("the stale voter has recovered", () -> !restarted.isStale());
+        QuorumAwait.until("the stale voter has recovered", () -> !restarted.isStale());
         cluster.stop(2);
         cluster.alter("3");
         awaitEverywhere("3");
@@ -88,7 +89,7 @@ class StaleVoterTest {
         var restored = cluster.start(follower).quorum();
 
         awaitEverywhere("2");
-        Await.until("the stale voter has recovered", () -> !restored.isStale());
+        QuorumAwait.until("the stale voter has recovered", () -> !restored.isStale());
     }
 
     @Test
@@ -117,15 +118,15 @@ class StaleVoterTest {
         int nodeId = leader.identity().nodeId();
         var original = cluster.config(nodeId);
         var elsewhere =
-                QuorumConfigs.alone(
+                QuorumConfigFixtures.singleVoter(
                         backUp(nodeId), nodeId, VoterCluster.freePort(), new SimpleMeterRegistry());
 
         try (var clone =
-                RunningNode.startWithoutController(
-                        QuorumConfigs.with(
-                                TUNING, QuorumConfigs.with(original.voters(), elsewhere)))) {
+                QuorumTestNode.startWithoutController(
+                        QuorumConfigFixtures.with(
+                                TUNING, QuorumConfigFixtures.with(original.voters(), elsewhere)))) {
             long term = clone.quorum().status().term();
-            Await.until("it has called", () -> clone.quorum().admissionObstacle().isPresent());
+            QuorumAwait.until("it has called", () -> clone.quorum().admissionBlocker().isPresent());
             cluster.stop(nodeId);
             cluster.alter("2");
             cluster.start(nodeId);
@@ -157,10 +158,10 @@ class StaleVoterTest {
         }
 
         var diverged = cluster.start(2);
-        Await.until("both voters differ", () -> diverged.quorum().divergences().size() == 2);
+        QuorumAwait.until("both voters differ", () -> diverged.quorum().divergences().size() == 2);
         var file = new VoterStateFile(cluster.directory(1));
-        Await.until("node 1 has persisted it", () -> !file.read().divergences().isEmpty());
-        Await.until("it keeps its own history", () -> VoterCluster.shows(diverged, "2"));
+        QuorumAwait.until("node 1 has persisted it", () -> !file.read().divergences().isEmpty());
+        QuorumAwait.until("it keeps its own history", () -> VoterCluster.hasApplied(diverged, "2"));
 
         cluster.stop(2);
         cluster.stop(1);
@@ -169,7 +170,7 @@ class StaleVoterTest {
         MetadataQuorum.discardLog(cluster.directory(2), 2, "discarded-1", () -> {});
         cluster.start(2);
         awaitEverywhere("400");
-        Await.until(
+        QuorumAwait.until(
                 "no voter reports a divergence",
                 () ->
                         cluster.running().values().stream()
@@ -187,9 +188,9 @@ class StaleVoterTest {
 
         for (var node : cluster.running().values()) {
             var quorum = node.quorum();
-            Await.until(
+            QuorumAwait.until(
                     "the voter reports the cause",
-                    () -> quorum.admissionObstacle().orElse("").contains("no voter has a"));
+                    () -> quorum.admissionBlocker().orElse("").contains("no voter has a"));
             assertThat(quorum.isStale()).isTrue();
             assertThat(quorum.status().term()).isZero();
         }
@@ -210,16 +211,16 @@ class StaleVoterTest {
         var directory = temporary.resolve("duplicate");
         MetadataQuorum.format(directory, original.identity().clusterId(), nodeId);
         var alone =
-                QuorumConfigs.alone(
+                QuorumConfigFixtures.singleVoter(
                         directory, nodeId, VoterCluster.freePort(), new SimpleMeterRegistry());
         assertThat(original.duplicateHost()).isEmpty();
 
         try (var duplicate =
-                RunningNode.startWithoutController(
-                        QuorumConfigs.with(cluster.config(nodeId).voters(), alone))) {
+                QuorumTestNode.startWithoutController(
+                        QuorumConfigFixtures.with(cluster.config(nodeId).voters(), alone))) {
             var quorum = duplicate.quorum();
-            Await.until("the duplicate knows", () -> quorum.duplicateObstacle().isPresent());
-            assertThat(quorum.admissionObstacle().orElseThrow())
+            QuorumAwait.until("the duplicate knows", () -> quorum.duplicateBlocker().isPresent());
+            assertThat(quorum.admissionBlocker().orElseThrow())
                     .contains(
                             "node.id=" + nodeId + " is in use",
                             cluster.voter(nodeId).endpoint().toString());
@@ -227,7 +228,7 @@ class StaleVoterTest {
             assertThat(original.isStale()).isFalse();
 
             cluster.stop(nodeId);
-            Await.until("it is a replacement", () -> quorum.duplicateObstacle().isEmpty());
+            QuorumAwait.until("it is a replacement", () -> quorum.duplicateBlocker().isEmpty());
         }
     }
 
@@ -238,7 +239,7 @@ class StaleVoterTest {
         var name = cluster.start(nodeId).quorum().identity().peerId();
         for (int other : cluster.running().keySet()) {
             var file = new VoterStateFile(cluster.directory(other));
-            Await.until(
+            QuorumAwait.until(
                     "node " + other + " has persisted the new start",
                     () ->
                             other == nodeId
@@ -251,7 +252,7 @@ class StaleVoterTest {
 
     private Path backUp(int nodeId) {
         var backup = temporary.resolve("backup-" + nodeId);
-        CopiedDirectory.copy(cluster.directory(nodeId), backup);
+        LiveDirectoryCopier.copy(cluster.directory(nodeId), backup);
         return backup;
     }
 
@@ -267,10 +268,10 @@ class StaleVoterTest {
     }
 
     private void awaitEverywhere(String value) {
-        Await.until(
+        QuorumAwait.until(
                 "every running voter has change " + value,
                 () ->
                         cluster.running().values().stream()
-                                .allMatch(node -> VoterCluster.shows(node, value)));
+                                .allMatch(node -> VoterCluster.hasApplied(node, value)));
     }
 }

@@ -3,7 +3,7 @@ package dev.weir.metadata.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.history.ImageAt;
+import dev.weir.metadata.history.ImageLookupResult;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,30 +17,31 @@ class ThreeVotersTest {
 
     private static final int VOTERS = 3;
     private static final QuorumConfig.Tuning TUNING =
-            QuorumConfigs.tuning(400, new QuorumConfig.Snapshots(20, 1, 3_600_000, 4 << 10));
+            QuorumConfigFixtures.tuning(
+                    400, new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 4 << 10));
 
     @TempDir private Path temporary;
     private VoterCluster cluster;
 
     @BeforeEach
-    void startsThree() {
+    void startThreeVoters() {
         cluster = new VoterCluster(temporary, TUNING).startAll(VOTERS);
     }
 
     @AfterEach
-    void closesAndSawNoHalt() {
+    void closeAndAssertNoHalt() {
         cluster.close();
     }
 
     @Test
-    void goesOnWithAnotherLeaderAndBringsTheFirstOneUpToDateBySnapshot() {
+    void failsOverAndCatchesUpOldLeaderBySnapshot() {
         var first = cluster.leader();
         cluster.alter("1");
-        Await.until(
+        QuorumAwait.until(
                 "everywhere",
                 () ->
                         cluster.running().values().stream()
-                                .allMatch(n -> VoterCluster.shows(n, "1")));
+                                .allMatch(n -> VoterCluster.hasApplied(n, "1")));
         assertThat(first.quorum().status().voters()).hasSize(VOTERS);
 
         var firstId = first.quorum().identity().nodeId();
@@ -51,16 +52,16 @@ class ThreeVotersTest {
         }
         var behind = cluster.start(firstId);
 
-        Await.until("caught up", () -> VoterCluster.shows(behind, "150"));
+        QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(behind, "150"));
         assertThat(behind.quorum().image()).isEqualTo(second.quorum().image());
         assertThat(behind.quorum().history().earliestOffset()).isPositive();
         var newest = behind.quorum().image();
         assertThat(behind.quorum().history().imageAt(newest.offset()))
-                .isEqualTo(new ImageAt.Found(newest));
+                .isEqualTo(new ImageLookupResult.Found(newest));
     }
 
     @Test
-    void comesBackInWhateverOrderItsVotersStart() {
+    void recoversInAnyVoterStartOrder() {
         cluster.alter("1");
         for (var order : new int[][] {{3, 1, 2}, {2, 3, 1}}) {
             for (var nodeId = 1; nodeId <= VOTERS; nodeId++) {
@@ -72,19 +73,19 @@ class ThreeVotersTest {
             cluster.alter(Integer.toString(order[0]));
         }
 
-        Await.until(
+        QuorumAwait.until(
                 "everywhere",
                 () ->
                         cluster.running().values().stream()
-                                .allMatch(n -> VoterCluster.shows(n, "2")));
+                                .allMatch(n -> VoterCluster.hasApplied(n, "2")));
     }
 
     @Test
-    void handsLeadershipToAnotherVoter() {
+    void transfersLeadershipToAnotherVoter() {
         var first = cluster.leader();
 
         // It says when nobody took it in time.
-        Await.until("another one takes it", first.quorum()::transferLeadership);
+        QuorumAwait.until("another one takes it", first.quorum()::transferLeadership);
 
         assertThat(cluster.leader()).isNotSameAs(first);
         cluster.alter("1");

@@ -3,13 +3,13 @@ package dev.weir.metadata.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
-import dev.weir.metadata.controller.core.Refusal.Code;
-import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
 
 import org.apache.ratis.util.CodeInjectionForTesting;
@@ -33,7 +33,8 @@ import java.util.concurrent.atomic.AtomicReference;
 class VoterChangeTest {
 
     private static final QuorumConfig.Tuning TUNING =
-            QuorumConfigs.tuning(400, new QuorumConfig.Snapshots(20, 1, 3_600_000, 4 << 10));
+            QuorumConfigFixtures.tuning(
+                    400, new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 4 << 10));
 
     private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
     private static final String RUN_LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
@@ -42,12 +43,12 @@ class VoterChangeTest {
     private VoterCluster cluster;
 
     @BeforeEach
-    void makesACluster() {
+    void createCluster() {
         cluster = new VoterCluster(temporary, TUNING);
     }
 
     @AfterEach
-    void closesAndSawNoHalt() {
+    void closeAndAssertNoHalt() {
         cluster.close();
     }
 
@@ -70,8 +71,8 @@ class VoterChangeTest {
         assertThat(waiting.quorum().isVoter()).isFalse();
         assertThat(change(new AddVoter(replacement))).contains(replacement).hasSize(3);
 
-        Await.until("caught up", () -> VoterCluster.shows(waiting, "60"));
-        Await.until("it knows that it is a voter", waiting.quorum()::isVoter);
+        QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(waiting, "60"));
+        QuorumAwait.until("it knows that it is a voter", waiting.quorum()::isVoter);
         cluster.stop(1);
         cluster.alter("61");
         cluster.stop(3);
@@ -112,9 +113,9 @@ class VoterChangeTest {
                 () -> diskResponds.completeOnTimeout(true, 1, TimeUnit.SECONDS));
         try {
             var slow = cluster.start(3);
-            Await.until("a leader", () -> slow.quorum().leaderHint().isPresent());
+            QuorumAwait.until("a leader", () -> slow.quorum().leaderHint().isPresent());
             var changes = new AtomicInteger();
-            Await.until(
+            QuorumAwait.until(
                     "the follower is sent a snapshot",
                     () -> {
                         cluster.alter(Integer.toString(changes.incrementAndGet()));
@@ -124,7 +125,7 @@ class VoterChangeTest {
             cluster.stop(1);
             cluster.alter("999999");
 
-            Await.until("caught up", () -> VoterCluster.shows(slow, "999999"));
+            QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(slow, "999999"));
         } finally {
             diskResponds.complete(true);
         }
@@ -167,17 +168,17 @@ class VoterChangeTest {
 
         // On a busy machine the followers may respond too late for the first attempts.
         var outcome = new AtomicReference<CommandOutcome>();
-        Await.until(
+        QuorumAwait.until(
                 "the followers respond",
                 () -> {
                     outcome.set(leader.submit(removal));
-                    return !(outcome.get() instanceof CommandOutcome.Refused(var refusal, _)
-                            && refusal.code() == Code.QUORUM_AT_RISK);
+                    return !(outcome.get() instanceof CommandOutcome.Rejected(var rejection, _)
+                            && rejection.code() == Code.QUORUM_AT_RISK);
                 });
         assertThat(outcome.get()).isInstanceOf(CommandOutcome.NotController.class);
         assertThat(change(removal)).hasSize(2).doesNotContain(voter);
 
-        Await.until("halted", () -> !leader.halts().isEmpty());
+        QuorumAwait.until("halted", () -> !leader.halts().isEmpty());
         assertThat(leader.halts().getFirst()).contains("this voter was removed");
         cluster.running().remove(voter.nodeId());
         leader.close();
@@ -185,44 +186,46 @@ class VoterChangeTest {
     }
 
     @Test
-    void refusesARemovalThatLeavesNoLiveMajority() {
+    void rejectsRemovalThatLeavesNoLiveMajority() {
         cluster.startAll(3);
         var leaderId = cluster.leader().quorum().identity().nodeId();
         var followers = cluster.running().keySet().stream().filter(id -> id != leaderId).toList();
         cluster.stop(followers.getFirst());
         var live = cluster.voter(followers.getLast());
 
-        Await.until(
+        QuorumAwait.until(
                 "the leader misses the one that stopped",
                 () ->
-                        refusal(new RemoveVoter(live.nodeId(), live.directoryId()))
+                        rejectionCode(new RemoveVoter(live.nodeId(), live.directoryId()))
                                 == Code.QUORUM_AT_RISK);
         var stopped = cluster.voter(followers.getFirst());
         assertThat(change(new RemoveVoter(stopped.nodeId(), stopped.directoryId()))).hasSize(2);
     }
 
     @Test
-    void refusesWhatIsNotThereAndWhatIsThereTwice() {
+    void rejectsUnknownDuplicateAndLastVoter() {
         cluster.startAll(1);
         var voter = cluster.voter(1);
         var other = new QuorumVoter(1, UUID.randomUUID(), new Endpoint("127.0.0.1", 9));
 
-        assertThat(refusal(new RemoveVoter(2, voter.directoryId()))).isEqualTo(Code.UNKNOWN_VOTER);
-        assertThat(refusal(new AddVoter(other))).isEqualTo(Code.VOTER_EXISTS);
-        assertThat(refusal(new RemoveVoter(1, voter.directoryId()))).isEqualTo(Code.QUORUM_AT_RISK);
+        assertThat(rejectionCode(new RemoveVoter(2, voter.directoryId())))
+                .isEqualTo(Code.UNKNOWN_VOTER);
+        assertThat(rejectionCode(new AddVoter(other))).isEqualTo(Code.VOTER_EXISTS);
+        assertThat(rejectionCode(new RemoveVoter(1, voter.directoryId())))
+                .isEqualTo(Code.QUORUM_AT_RISK);
         assertThat(change(new AddVoter(voter))).containsExactly(voter);
     }
 
     @Test
-    void refusesAVoterThatDoesNotAnswerOrIsAnotherOne() {
+    void rejectsUnreachableVoterAndDuplicateAddress() {
         cluster.startAll(3);
-        var nobody =
+        var unreachable =
                 new QuorumVoter(
                         4, UUID.randomUUID(), new Endpoint("127.0.0.1", VoterCluster.freePort()));
         var atAnothersAddress = new QuorumVoter(4, UUID.randomUUID(), cluster.voter(2).endpoint());
 
-        assertThat(refusal(new AddVoter(nobody))).isEqualTo(Code.VOTER_NOT_READY);
-        assertThat(refusal(new AddVoter(atAnothersAddress))).isEqualTo(Code.VOTER_NOT_READY);
+        assertThat(rejectionCode(new AddVoter(unreachable))).isEqualTo(Code.VOTER_NOT_READY);
+        assertThat(rejectionCode(new AddVoter(atAnothersAddress))).isEqualTo(Code.VOTER_NOT_READY);
         cluster.alter("1");
         assertThat(cluster.leader().quorum().status().voters()).hasSize(3);
     }
@@ -231,7 +234,8 @@ class VoterChangeTest {
     private List<QuorumVoter> change(VoterCommand command) {
         var changed = new AtomicReference<List<QuorumVoter>>(List.of());
         var wasUnknown = new AtomicBoolean();
-        Await.until("the voters change: " + command, () -> isChanged(command, changed, wasUnknown));
+        QuorumAwait.until(
+                "the voters change: " + command, () -> isChanged(command, changed, wasUnknown));
         return changed.get();
     }
 
@@ -245,17 +249,17 @@ class VoterChangeTest {
                 wasUnknown.set(true);
                 yield false;
             }
-            case CommandOutcome.Committed(CommandResult.VotersNow(var voters), _) -> {
+            case CommandOutcome.Committed(CommandResult.VotersUpdated(var voters), _) -> {
                 changed.set(voters);
                 yield true;
             }
-            case CommandOutcome.Refused(var refusal, _)
-                    when refusal.code() == Code.QUORUM_AT_RISK
-                            || refusal.code() == Code.VOTER_CHANGE_IN_PROGRESS ->
+            case CommandOutcome.Rejected(var rejection, _)
+                    when rejection.code() == Code.QUORUM_AT_RISK
+                            || rejection.code() == Code.VOTER_CHANGE_IN_PROGRESS ->
                     false;
             // An earlier attempt with an unknown outcome may have removed the voter.
-            case CommandOutcome.Refused(var refusal, _)
-                    when refusal.code() == Code.UNKNOWN_VOTER && wasUnknown.get() -> {
+            case CommandOutcome.Rejected(var rejection, _)
+                    when rejection.code() == Code.UNKNOWN_VOTER && wasUnknown.get() -> {
                 changed.set(
                         cluster.leader().quorum().voters().stream().map(cluster::voter).toList());
                 yield true;
@@ -264,9 +268,9 @@ class VoterChangeTest {
         };
     }
 
-    private Code refusal(VoterCommand command) {
+    private Code rejectionCode(VoterCommand command) {
         return switch (cluster.decide(command)) {
-            case CommandOutcome.Refused(var refusal, _) -> refusal.code();
+            case CommandOutcome.Rejected(var rejection, _) -> rejection.code();
             case CommandOutcome outcome -> throw new AssertionError(outcome);
         };
     }

@@ -3,11 +3,11 @@ package dev.weir.metadata.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
-import dev.weir.metadata.name.ConfigScope;
-import dev.weir.metadata.name.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -37,7 +37,7 @@ final class VoterCluster implements AutoCloseable {
     private final QuorumConfig.Tuning tuning;
     private final UUID clusterId = UUID.randomUUID();
     private final Map<Integer, QuorumVoter> voters = new TreeMap<>();
-    private final Map<Integer, RunningNode> running = new TreeMap<>();
+    private final Map<Integer, QuorumTestNode> running = new TreeMap<>();
     private final List<QuorumConfig.Voter> configured = new ArrayList<>();
 
     VoterCluster(Path directory, QuorumConfig.Tuning tuning) {
@@ -48,7 +48,7 @@ final class VoterCluster implements AutoCloseable {
     /// Formats nodes 1 to `count`, lists all of them as voters, and starts them.
     VoterCluster startAll(int count) {
         for (var nodeId = 1; nodeId <= count; nodeId++) {
-            list(format(nodeId));
+            addToConfig(format(nodeId));
         }
         for (var nodeId = 1; nodeId <= count; nodeId++) {
             start(nodeId);
@@ -68,7 +68,7 @@ final class VoterCluster implements AutoCloseable {
     }
 
     /// Every configuration names it from now on.
-    void list(QuorumVoter voter) {
+    void addToConfig(QuorumVoter voter) {
         configured.add(
                 new QuorumConfig.Voter(
                         voter.nodeId(),
@@ -85,12 +85,15 @@ final class VoterCluster implements AutoCloseable {
 
     QuorumConfig config(int nodeId) {
         var port = voter(nodeId).endpoint().port();
-        var alone = QuorumConfigs.alone(directory(nodeId), nodeId, port, new SimpleMeterRegistry());
-        return QuorumConfigs.with(tuning, QuorumConfigs.with(configured, alone));
+        var singleVoter =
+                QuorumConfigFixtures.singleVoter(
+                        directory(nodeId), nodeId, port, new SimpleMeterRegistry());
+        return QuorumConfigFixtures.with(
+                tuning, QuorumConfigFixtures.with(configured, singleVoter));
     }
 
-    RunningNode start(int nodeId) {
-        var node = RunningNode.startWithoutController(config(nodeId));
+    QuorumTestNode start(int nodeId) {
+        var node = QuorumTestNode.startWithoutController(config(nodeId));
         running.put(nodeId, node);
         return node;
     }
@@ -111,14 +114,14 @@ final class VoterCluster implements AutoCloseable {
         }
     }
 
-    Map<Integer, RunningNode> running() {
+    Map<Integer, QuorumTestNode> running() {
         return running;
     }
 
     /// Waits for one whose controller decides.
-    RunningNode leader() {
-        var found = new ArrayList<RunningNode>();
-        Await.until(
+    QuorumTestNode leader() {
+        var found = new ArrayList<QuorumTestNode>();
+        QuorumAwait.until(
                 "a controller decides",
                 () ->
                         running.values().stream()
@@ -139,7 +142,7 @@ final class VoterCluster implements AutoCloseable {
         return outcome;
     }
 
-    /// Makes a change that [#shows] looks for.
+    /// Makes a change that [#hasApplied] looks for.
     void alter(String value) {
         var command =
                 new ControllerCommand.AlterConfigs(
@@ -149,7 +152,7 @@ final class VoterCluster implements AutoCloseable {
         assertThat(decide(command)).isInstanceOf(CommandOutcome.Committed.class);
     }
 
-    static boolean shows(RunningNode node, String value) {
+    static boolean hasApplied(QuorumTestNode node, String value) {
         return node.quorum().image().configs().toString().contains("1000" + value);
     }
 
@@ -172,7 +175,7 @@ final class VoterCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        running.values().parallelStream().forEach(RunningNode::close);
+        running.values().parallelStream().forEach(QuorumTestNode::close);
         assertThat(running.values()).allSatisfy(node -> assertThat(node.halts()).isEmpty());
     }
 }

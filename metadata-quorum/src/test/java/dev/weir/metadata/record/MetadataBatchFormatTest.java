@@ -10,7 +10,7 @@ import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.UnknownRecordException;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.codec.MetadataRecordCodec;
-import dev.weir.metadata.codec.RecordType;
+import dev.weir.metadata.codec.MetadataRecordType;
 import dev.weir.metadata.v1.Batch;
 import dev.weir.metadata.v1.Envelope;
 
@@ -24,23 +24,24 @@ import java.util.TreeSet;
 
 class MetadataBatchFormatTest {
 
-    private static final MetadataBatch EVERYTHING = new MetadataBatch(3, 4, Samples.records());
+    private static final MetadataBatch EVERYTHING =
+            new MetadataBatch(3, 4, MetadataRecordSamples.records());
 
     @Test
-    void keepsTheBytesOfEveryRecordType() {
+    void everyRecordTypeMatchesGoldenBytes() {
         // Given
         var lines = new ArrayList<String>();
 
         // When
         lines.add(hex(new ControllerActivated(300, 3)));
-        Samples.records().forEach(record -> lines.add(hex(record)));
+        MetadataRecordSamples.records().forEach(record -> lines.add(hex(record)));
 
         // Then: a difference here is a format change; it needs a new version and a feature level.
         assertThat(lines).containsExactlyElementsOf(GOLDEN);
     }
 
     @Test
-    void readsBackWhatItWrote() {
+    void batchesRoundTrip() {
         assertThat(MetadataBatchCodec.decode(MetadataBatchCodec.encode(EVERYTHING)))
                 .isEqualTo(EVERYTHING);
         var activation = MetadataBatch.activation(8, 5);
@@ -55,17 +56,18 @@ class MetadataBatchFormatTest {
         covered.add(ControllerActivated.class.getSimpleName());
 
         // When
-        Samples.records().forEach(record -> covered.add(record.getClass().getSimpleName()));
+        MetadataRecordSamples.records()
+                .forEach(record -> covered.add(record.getClass().getSimpleName()));
 
         // Then
         assertThat(Arrays.stream(MetadataRecord.class.getPermittedSubclasses()))
                 .extracting(Class::getSimpleName)
                 .containsExactlyInAnyOrderElementsOf(covered);
-        assertThat(RecordType.values()).hasSize(covered.size());
+        assertThat(MetadataRecordType.values()).hasSize(covered.size());
     }
 
     @Test
-    void refusesAnUnknownTypeAndAnUnknownVersion() {
+    void rejectsUnknownTypeAndVersion() {
         assertThatThrownBy(() -> MetadataBatchCodec.decode(batchOf(19, 0, ByteString.EMPTY)))
                 .isInstanceOf(UnknownRecordException.class)
                 .hasMessageContaining("type 19 version 0");
@@ -79,10 +81,10 @@ class MetadataBatchFormatTest {
     }
 
     @Test
-    void refusesFieldsThatTheVersionDoesNotHave() {
+    void rejectsUnknownFields() {
         // Given: field 15, a varint
         var body =
-                MetadataRecordCodec.encode(new TopicCreated(Samples.TOPIC, "a"))
+                MetadataRecordCodec.encode(new TopicCreated(MetadataRecordSamples.TOPIC, "a"))
                         .getBody()
                         .concat(ByteString.copyFrom(new byte[] {15 << 3, 1}));
 
@@ -93,7 +95,7 @@ class MetadataBatchFormatTest {
     }
 
     @Test
-    void everyTornBatchFailsInATypedWayOrIsAnotherBatch() {
+    void truncatedBatchFailsOrDecodesDifferently() {
         // Given
         var whole = MetadataBatchCodec.encode(EVERYTHING);
 
@@ -111,13 +113,13 @@ class MetadataBatchFormatTest {
     }
 
     @Test
-    void refusesMoreBytesThanABatchMayHave() {
-        assertThatThrownBy(() -> MetadataBatchCodec.decode(new byte[MetadataBatch.BYTES_MAX + 1]))
+    void rejectsOversizedBatch() {
+        assertThatThrownBy(() -> MetadataBatchCodec.decode(new byte[MetadataBatch.MAX_BYTES + 1]))
                 .isInstanceOf(MalformedMetadataException.class);
     }
 
     @Test
-    void refusesBodiesThatNoRecordCanBe() {
+    void rejectsInvalidRecordBodies() {
         // Given
         var shortId =
                 dev.weir.metadata.v1.TopicDeleted.newBuilder()
@@ -147,7 +149,7 @@ class MetadataBatchFormatTest {
     }
 
     @Test
-    void anActivationIsAloneAtSequenceZero() {
+    void activationMustBeAloneAtSequenceZero() {
         // Given
         var activated = new ControllerActivated(1, 1);
         var other = new BrokerFenced(1, 1);

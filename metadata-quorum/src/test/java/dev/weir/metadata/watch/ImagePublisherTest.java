@@ -4,10 +4,10 @@ package dev.weir.metadata.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.metadata.history.AppliedBatches;
+import dev.weir.metadata.history.AppliedBatchGenerator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.watch.WatchEvent.DropReason;
+import dev.weir.metadata.watch.ImageWatchEvent.DropReason;
 
 import org.junit.jupiter.api.Test;
 
@@ -20,33 +20,33 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 class ImagePublisherTest {
 
-    private final AppliedBatches batches = new AppliedBatches();
+    private final AppliedBatchGenerator batches = new AppliedBatchGenerator();
     private final ImagePublisher publisher = new ImagePublisher();
     private final AtomicInteger signals = new AtomicInteger();
 
     @Test
-    void tellsANewListenerTheNewestImageAndThenEachChange() {
+    void newListenerGetsSnapshotThenDeltas() {
         apply(2);
-        var told = new ArrayList<String>();
+        var events = new ArrayList<String>();
 
-        publisher.subscribe(recording(told));
+        publisher.subscribe(recording(events));
         apply(2);
 
-        assertThat(told).containsExactly("snapshot 3", "delta 5", "delta 7");
+        assertThat(events).containsExactly("snapshot 3", "delta 5", "delta 7");
     }
 
     @Test
-    void tellsAClosedSubscriptionNothing() {
-        var told = new ArrayList<String>();
+    void closedSubscriptionGetsNoEvents() {
+        var events = new ArrayList<String>();
 
-        publisher.subscribe(recording(told)).close();
+        publisher.subscribe(recording(events)).close();
         apply(1);
 
-        assertThat(told).containsExactly("snapshot 0");
+        assertThat(events).containsExactly("snapshot 0");
     }
 
     @Test
-    void neverGoesBack() {
+    void rejectsOlderImage() {
         apply(3);
 
         assertThatThrownBy(() -> publisher.publish(batches.imageAt(3)))
@@ -55,7 +55,7 @@ class ImagePublisherTest {
     }
 
     @Test
-    void watchesBeginWithASnapshotAndGoOnWithDeltas() {
+    void watchGetsSnapshotThenDeltas() {
         apply(2);
 
         var watch = publisher.watch(OptionalLong.empty(), signals::incrementAndGet);
@@ -65,7 +65,7 @@ class ImagePublisherTest {
     }
 
     @Test
-    void aResumedWatchWaitsForAnImageAsNewAsItsReaderHasSeen() {
+    void resumedWatchWaitsForItsOffset() {
         apply(2);
 
         var watch = publisher.watch(OptionalLong.of(6), signals::incrementAndGet);
@@ -78,7 +78,7 @@ class ImagePublisherTest {
     }
 
     @Test
-    void signalsOnlyWhenThereWasNothingToPoll() {
+    void signalsOnlyWhenQueueWasEmpty() {
         var watch = publisher.watch(OptionalLong.empty(), signals::incrementAndGet);
         apply(5);
         drain(watch);
@@ -88,16 +88,16 @@ class ImagePublisherTest {
     }
 
     @Test
-    void aReaderThatDoesNotPollIsDroppedAndToldWhy() {
+    void dropsSlowWatchWithReason() {
         var slow = publisher.watch(OptionalLong.empty(), signals::incrementAndGet);
         var other = publisher.watch(OptionalLong.empty(), signals::incrementAndGet);
 
-        for (var i = 0; i < QueuedWatch.EVENTS_MAX; i++) {
+        for (var i = 0; i < QueuedImageWatch.MAX_EVENTS; i++) {
             apply(1);
             drain(other);
         }
 
-        assertThat(slow.poll()).contains(new WatchEvent.Dropped(DropReason.TOO_SLOW));
+        assertThat(slow.poll()).contains(new ImageWatchEvent.Dropped(DropReason.TOO_SLOW));
         assertThat(slow.poll()).isEmpty();
         apply(1);
         assertThat(slow.poll()).isEmpty();
@@ -105,10 +105,10 @@ class ImagePublisherTest {
     }
 
     @Test
-    void anInstalledImageReplacesWhatWaits() {
+    void installedSnapshotReplacesQueuedEvents() {
         var watch = publisher.watch(OptionalLong.empty(), signals::incrementAndGet);
         apply(2);
-        batches.more(3, applied -> {});
+        batches.generate(3, applied -> {});
 
         publisher.publish(batches.image());
 
@@ -116,18 +116,18 @@ class ImagePublisherTest {
     }
 
     @Test
-    void aClosedPublisherDropsItsWatches() {
+    void closeDropsWatches() {
         var watch = publisher.watch(OptionalLong.empty(), signals::incrementAndGet);
 
         publisher.close();
 
-        assertThat(watch.poll()).contains(new WatchEvent.Dropped(DropReason.CLOSING));
+        assertThat(watch.poll()).contains(new ImageWatchEvent.Dropped(DropReason.CLOSING));
         assertThat(publisher.watch(OptionalLong.empty(), signals::incrementAndGet).poll())
-                .contains(new WatchEvent.Dropped(DropReason.CLOSING));
+                .contains(new ImageWatchEvent.Dropped(DropReason.CLOSING));
     }
 
     @Test
-    void completesAWaitWithTheFirstImageThatIsNewEnough() {
+    void imageAtLeastCompletesWithFirstMatchingImage() {
         var early = publisher.imageAtLeast(3).toCompletableFuture();
         var late = publisher.imageAtLeast(100).toCompletableFuture();
 
@@ -144,32 +144,33 @@ class ImagePublisherTest {
     }
 
     private void apply(int count) {
-        batches.more(count, applied -> publisher.publish(applied.image(), applied.delta()));
+        batches.generate(count, applied -> publisher.publish(applied.image(), applied.delta()));
     }
 
-    private static List<String> drain(MetadataWatch watch) {
+    private static List<String> drain(ImageWatch watch) {
         var events = new ArrayList<String>();
         for (var event = watch.poll(); event.isPresent(); event = watch.poll()) {
             events.add(
                     switch (event.get()) {
-                        case WatchEvent.Snapshot(var image) -> "snapshot " + image.offset();
-                        case WatchEvent.Delta(var image, var delta) -> "delta " + delta.offset();
-                        case WatchEvent.Dropped(var reason) -> "dropped " + reason;
+                        case ImageWatchEvent.Snapshot(var image) -> "snapshot " + image.offset();
+                        case ImageWatchEvent.Delta(var image, var delta) ->
+                                "delta " + delta.offset();
+                        case ImageWatchEvent.Dropped(var reason) -> "dropped " + reason;
                     });
         }
         return events;
     }
 
-    private static ImageListener recording(List<String> told) {
+    private static ImageListener recording(List<String> events) {
         return new ImageListener() {
             @Override
             public void onSnapshot(ClusterImage image) {
-                told.add("snapshot " + image.offset());
+                events.add("snapshot " + image.offset());
             }
 
             @Override
             public void onDelta(ClusterImage image, ImageDelta delta) {
-                told.add("delta " + delta.offset());
+                events.add("delta " + delta.offset());
             }
         };
     }

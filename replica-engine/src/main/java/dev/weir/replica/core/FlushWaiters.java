@@ -17,7 +17,7 @@ import java.util.List;
 /// @param <T> a suspended lookup
 public final class FlushWaiters<T> {
 
-    private static final int WAITERS_MAX = 1_024;
+    private static final int MAX_WAITERS = 1_024;
     private static final long WAIT_MS = 1_000;
 
     private record Waiter<T>(T lookup, long endOffset, long deadlineMs) {}
@@ -25,7 +25,7 @@ public final class FlushWaiters<T> {
     private final ArrayDeque<Waiter<T>> waiters = new ArrayDeque<>(0);
 
     /// Whether only the leader's own flush keeps the high watermark below the log end offset.
-    public static boolean isFlushPending(ReplicaView view) {
+    public static boolean isFlushPending(ReplicaStateSnapshot view) {
         return view.highWatermark() < view.logEndOffset()
                 && view.highWatermark() >= view.durableEndOffset()
                 && view.role() instanceof ReplicaRole.Leader
@@ -38,7 +38,7 @@ public final class FlushWaiters<T> {
     /// @param nowMs monotonic time
     /// @return `false` if too many are waiting; the caller then answers at once
     public boolean tryAdd(T lookup, long endOffset, long nowMs) {
-        return waiters.size() < WAITERS_MAX
+        return waiters.size() < MAX_WAITERS
                 && waiters.add(new Waiter<>(lookup, endOffset, nowMs + WAIT_MS));
     }
 
@@ -51,7 +51,7 @@ public final class FlushWaiters<T> {
     /// up. Returns all of them if a flush would no longer raise the high watermark.
     ///
     /// @param nowMs monotonic time
-    public List<T> takeDue(ReplicaView view, long nowMs) {
+    public List<T> takeDue(ReplicaStateSnapshot view, long nowMs) {
         var due = new ArrayList<T>();
         while (!waiters.isEmpty() && isDue(waiters.getFirst(), view, nowMs)) {
             due.add(waiters.removeFirst().lookup());
@@ -59,7 +59,7 @@ public final class FlushWaiters<T> {
         return due;
     }
 
-    private static boolean isDue(Waiter<?> waiter, ReplicaView view, long nowMs) {
+    private static boolean isDue(Waiter<?> waiter, ReplicaStateSnapshot view, long nowMs) {
         return waiter.endOffset() <= view.highWatermark()
                 || waiter.deadlineMs() <= nowMs
                 || !isFlushPending(view);

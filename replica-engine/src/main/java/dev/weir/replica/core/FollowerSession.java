@@ -16,14 +16,14 @@ final class FollowerSession {
 
     private final int nodeId;
 
-    private @Nullable SessionId id;
-    private Lane lane = Lane.CATCHING_UP;
+    private @Nullable ReplicationSessionId id;
+    private ReplicationLane lane = ReplicationLane.CATCHING_UP;
 
     /// The session's first answer was a push: only then do its ends count.
     private boolean accepted;
 
     /// Pushes go out.
-    private boolean fed;
+    private boolean isPushing;
 
     private long appendedEnd = UNKNOWN;
     private long durableEnd = UNKNOWN;
@@ -32,23 +32,23 @@ final class FollowerSession {
     private long caughtUpMs;
 
     /// The leader's log end at `markMs`: who reaches it was caught up then.
-    private long mark;
+    private long catchUpTarget;
 
-    private long markMs;
+    private long catchUpTargetMs;
 
     /// The last time at which the follower reported progress on a large message.
-    private long receivingMs;
+    private long lastTransferProgressMs;
 
-    private long spokenToMs;
+    private long lastContactMs;
 
     /// From where this log lacks what the follower knows to be committed, and keeps; or `UNKNOWN`.
-    private long lackedOffset = UNKNOWN;
+    private long leaderMissingOffset = UNKNOWN;
 
     /// The follower's high watermark, as it says.
-    private long toldHighWatermark;
+    private long reportedHighWatermark;
 
     /// Readers wait at the follower, as it says.
-    private boolean readersWait;
+    private boolean hasWaitingReaders;
 
     /// As the follower reported when it opened the current session.
     private boolean isDiskFull;
@@ -56,20 +56,20 @@ final class FollowerSession {
     FollowerSession(int nodeId, long logEnd, long nowMs) {
         this.nodeId = nodeId;
         caughtUpMs = nowMs;
-        receivingMs = nowMs;
-        mark = logEnd;
-        markMs = nowMs;
+        lastTransferProgressMs = nowMs;
+        catchUpTarget = logEnd;
+        catchUpTargetMs = nowMs;
     }
 
     int nodeId() {
         return nodeId;
     }
 
-    @Nullable SessionId id() {
+    @Nullable ReplicationSessionId id() {
         return id;
     }
 
-    Lane lane() {
+    ReplicationLane lane() {
         return lane;
     }
 
@@ -86,17 +86,17 @@ final class FollowerSession {
         return accepted;
     }
 
-    boolean isFed() {
-        return fed;
+    boolean isPushing() {
+        return isPushing;
     }
 
     /// Whether a session was begun and nothing is pushed in it any more.
     boolean isBroken() {
-        return accepted && !fed;
+        return accepted && !isPushing;
     }
 
     /// Whether a session is not newer than the current one of the same process.
-    boolean isStale(SessionId session) {
+    boolean isStale(ReplicationSessionId session) {
         return id != null
                 && id.incarnation().equals(session.incarnation())
                 && session.number() <= id.number();
@@ -111,100 +111,102 @@ final class FollowerSession {
     }
 
     /// For receipts and for the high watermark, which a follower of unknown ends holds where it is.
-    ReplicaEnd ends() {
-        return new ReplicaEnd(nodeId, Math.max(0, appendedEnd), Math.max(0, durableEnd));
+    ReplicaOffsets ends() {
+        return new ReplicaOffsets(nodeId, Math.max(0, appendedEnd), Math.max(0, durableEnd));
     }
 
     /// For whoever asks.
     ///
-    /// @param behindMs for how long it has lacked something, in milliseconds
-    ReplicaProgress progress(boolean isAwaited, long behindMs) {
+    /// @param lagMs for how long it has lacked something, in milliseconds
+    ReplicaProgress progress(boolean isAwaited, long lagMs) {
         return new ReplicaProgress(
                 nodeId,
                 isAwaited,
                 id != null && !isBroken(),
                 appendedEnd == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(appendedEnd),
                 durableEnd == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(durableEnd),
-                behindMs,
-                lackedOffset == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(lackedOffset));
+                lagMs,
+                leaderMissingOffset == UNKNOWN
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(leaderMissingOffset));
     }
 
     /// The log here lacks committed records of the follower, from an offset on.
-    void lacking(long offset) {
-        lackedOffset = offset;
+    void setLeaderMissingOffset(long offset) {
+        leaderMissingOffset = offset;
     }
 
     /// A session begins: what was acknowledged before it is forgotten.
-    void begin(SessionId session, Lane sessionLane) {
-        forgetEnds();
+    void begin(ReplicationSessionId session, ReplicationLane sessionLane) {
+        clearOffsets();
         id = session;
         lane = sessionLane;
         accepted = false;
-        fed = false;
-        lackedOffset = UNKNOWN;
+        isPushing = false;
+        leaderMissingOffset = UNKNOWN;
     }
 
     /// Its first answer is a push.
     void accept(long nowMs) {
         accepted = true;
-        fed = true;
-        spokenToMs = nowMs;
+        isPushing = true;
+        lastContactMs = nowMs;
     }
 
     /// There is no session any more.
-    void forget() {
-        forgetEnds();
+    void reset() {
+        clearOffsets();
         id = null;
         accepted = false;
-        fed = false;
+        isPushing = false;
     }
 
-    private void forgetEnds() {
+    private void clearOffsets() {
         appendedEnd = UNKNOWN;
         durableEnd = UNKNOWN;
-        toldHighWatermark = UNKNOWN;
-        readersWait = false;
+        reportedHighWatermark = UNKNOWN;
+        hasWaitingReaders = false;
     }
 
     /// Pushes go out no more. The ends stay: they are facts.
-    void stopped() {
-        fed = false;
+    void onPushStopped() {
+        isPushing = false;
     }
 
-    void acked(ReplicaMessage.Ack ack, long nowMs) {
+    void onAck(ReplicaMessage.Ack ack, long nowMs) {
         appendedEnd = Math.max(appendedEnd, ack.appendedEnd());
         durableEnd = Math.max(durableEnd, ack.durableEnd());
-        toldHighWatermark = Math.max(toldHighWatermark, ack.highWatermark());
-        readersWait = ack.readersWait();
-        spokenToMs = nowMs;
+        reportedHighWatermark = Math.max(reportedHighWatermark, ack.highWatermark());
+        hasWaitingReaders = ack.hasWaitingReaders();
+        lastContactMs = nowMs;
     }
 
-    void spokenTo(long nowMs) {
-        spokenToMs = nowMs;
+    void recordContact(long nowMs) {
+        lastContactMs = nowMs;
     }
 
-    long spokenToMs() {
-        return spokenToMs;
+    long lastContactMs() {
+        return lastContactMs;
     }
 
     boolean hasReaders() {
-        return readersWait;
+        return hasWaitingReaders;
     }
 
-    long toldHighWatermark() {
-        return toldHighWatermark;
+    long reportedHighWatermark() {
+        return reportedHighWatermark;
     }
 
     /// Notes how far its counted end is, for the lag time.
-    void noteLag(long end, long logEnd, long nowMs) {
+    void updateLag(long end, long logEnd, long nowMs) {
         if (end >= logEnd) {
             caughtUpMs = nowMs;
-        } else if (end >= mark) {
-            caughtUpMs = Math.max(caughtUpMs, markMs);
+        } else if (end >= catchUpTarget) {
+            caughtUpMs = Math.max(caughtUpMs, catchUpTargetMs);
         }
-        if (end >= mark) {
-            mark = logEnd;
-            markMs = nowMs;
+        if (end >= catchUpTarget) {
+            catchUpTarget = logEnd;
+            catchUpTargetMs = nowMs;
         }
     }
 
@@ -217,11 +219,11 @@ final class FollowerSession {
         return caughtUpMs;
     }
 
-    void receiving(long nowMs) {
-        receivingMs = nowMs;
+    void onTransferProgress(long nowMs) {
+        lastTransferProgressMs = nowMs;
     }
 
-    long receivingMs() {
-        return receivingMs;
+    long lastTransferProgressMs() {
+        return lastTransferProgressMs;
     }
 }

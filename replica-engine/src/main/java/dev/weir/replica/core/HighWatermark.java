@@ -35,13 +35,13 @@ final class HighWatermark {
     ///   included; never empty
     /// @param durability of the topic
     /// @return `true` if it moved
-    boolean advance(List<ReplicaEnd> members, Durability durability) {
+    boolean advance(List<ReplicaOffsets> members, Durability durability) {
         if (members.isEmpty()) {
             throw new IllegalStateException("no in-sync replica: the leader is always one");
         }
         var smallest = Long.MAX_VALUE;
         for (var member : members) {
-            smallest = Math.min(smallest, member.at(durability));
+            smallest = Math.min(smallest, member.endOffset(durability));
         }
         if (smallest <= offset) {
             return false;
@@ -52,14 +52,14 @@ final class HighWatermark {
 
     /// A leader told its own: a follower takes it as far as its log reaches.
     ///
-    /// @param told at most the log end
-    void raiseTo(long told) {
-        offset = Math.max(offset, told);
+    /// @param leaderHighWatermark at most the log end
+    void raiseTo(long leaderHighWatermark) {
+        offset = Math.max(offset, leaderHighWatermark);
     }
 
     /// The log was cut: nothing at or above its end is known any more. What was committed is never
     /// cut, unless an operator ordered an unclean election.
-    void cutTo(long logEnd) {
+    void truncateTo(long logEnd) {
         offset = Math.min(offset, logEnd);
     }
 

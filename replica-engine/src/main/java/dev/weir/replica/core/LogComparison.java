@@ -8,13 +8,13 @@ import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 sealed interface LogComparison {
 
     /// All that the follower holds is in the leader's log: it goes on from its end.
-    record Same() implements LogComparison {}
+    record Matching() implements LogComparison {}
 
     /// They part at or before the end of this epoch.
     record Diverged(int epoch, long endOffset) implements LogComparison {}
 
     /// What comes next for the follower is not in the leader's log: it begins anew.
-    record Apart() implements LogComparison {}
+    record ResetRequired() implements LogComparison {}
 
     /// @param log the leader's
     /// @param logEnd its end, exclusive
@@ -24,19 +24,19 @@ sealed interface LogComparison {
     static LogComparison of(LogQuery log, long logEnd, long fetchOffset, int lastEpoch) {
         var logStart = log.logStartOffset();
         if (fetchOffset < logStart) {
-            return new Apart();
+            return new ResetRequired();
         }
         if (lastEpoch < 0) {
-            return fetchOffset <= logEnd ? new Same() : new Apart();
+            return fetchOffset <= logEnd ? new Matching() : new ResetRequired();
         }
         var entries = log.epochs().entries();
         if (entries.isEmpty() || lastEpoch < entries.getFirst().leaderEpoch()) {
-            return logStart > 0 ? new Apart() : new Diverged(-1, logStart);
+            return logStart > 0 ? new ResetRequired() : new Diverged(-1, logStart);
         }
         var latest = new EpochEnd(entries.getLast().leaderEpoch(), logEnd);
         var end = log.epochs().endOffsetFor(lastEpoch, logEnd).orElse(latest);
         return end.leaderEpoch() == lastEpoch && fetchOffset <= end.endOffset()
-                ? new Same()
+                ? new Matching()
                 : new Diverged(end.leaderEpoch(), end.endOffset());
     }
 }

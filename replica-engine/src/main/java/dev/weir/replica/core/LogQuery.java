@@ -4,7 +4,7 @@ package dev.weir.replica.core;
 import dev.weir.log.epoch.LeaderEpochHistory;
 
 /// What the replica asks of its log: questions, never a change. Answered as of everything appended.
-public interface LogQuery extends ProducerQuery {
+public interface LogQuery extends ProducerStateQuery {
 
     /// First offset that is kept.
     long logStartOffset();
@@ -16,5 +16,5 @@ public interface LogQuery extends ProducerQuery {
     LeaderEpochHistory epochs();
 
     /// Where a follower begins that has nothing in common with this log.
-    ResetPoint resetPoint();
+    LogResetPoint resetPoint();
 }

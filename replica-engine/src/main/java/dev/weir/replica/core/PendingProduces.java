@@ -17,7 +17,7 @@ final class PendingProduces {
     ///
     /// @param baseOffset offset of the batch's first record
     /// @param endOffset the answer is due when this, exclusive, is reached
-    record Pending(
+    record PendingProduce(
             ProduceTicket ticket,
             Acks acks,
             long producerId,
@@ -26,35 +26,36 @@ final class PendingProduces {
             boolean duplicate,
             long logAppendTimeMs,
             long deadlineMs,
-            long arrival) {}
+            long sequenceNumber) {}
 
     /// Duplicates wait for offsets that lie before those of the batches ahead of them; equal ends
     /// are answered in the order they came.
-    private static final Comparator<Pending> BY_END =
-            Comparator.comparingLong(Pending::endOffset).thenComparingLong(Pending::arrival);
+    private static final Comparator<PendingProduce> BY_END =
+            Comparator.comparingLong(PendingProduce::endOffset)
+                    .thenComparingLong(PendingProduce::sequenceNumber);
 
-    private final int countMax;
-    private final int countPerProducerMax;
+    private final int maxCount;
+    private final int maxCountPerProducer;
     // Both begin small: each partition has them, and most have few producers.
-    private final PriorityQueue<Pending> queue = new PriorityQueue<>(1, BY_END);
+    private final PriorityQueue<PendingProduce> queue = new PriorityQueue<>(1, BY_END);
     private final HashMap<Long, Integer> countByProducer = new HashMap<>(2);
-    private long arrivals;
+    private long nextSequenceNumber;
 
-    /// @param countMax most that may wait
-    /// @param countPerProducerMax most of one producer id, duplicates not counted: as many as the
+    /// @param maxCount most that may wait
+    /// @param maxCountPerProducer most of one producer id, duplicates not counted: as many as the
     ///   log remembers batches, so that every retry is recognised
-    PendingProduces(int countMax, int countPerProducerMax) {
-        this.countMax = countMax;
-        this.countPerProducerMax = countPerProducerMax;
+    PendingProduces(int maxCount, int maxCountPerProducer) {
+        this.maxCount = maxCount;
+        this.maxCountPerProducer = maxCountPerProducer;
     }
 
     boolean isFull() {
-        return queue.size() >= countMax;
+        return queue.size() >= maxCount;
     }
 
     boolean isFullFor(long producerId) {
         return producerId != BatchSummary.NO_PRODUCER_ID
-                && countByProducer.getOrDefault(producerId, 0) >= countPerProducerMax;
+                && countByProducer.getOrDefault(producerId, 0) >= maxCountPerProducer;
     }
 
     boolean isEmpty() {
@@ -73,11 +74,11 @@ final class PendingProduces {
             boolean duplicate,
             long logAppendTimeMs) {
         if (isFull()) {
-            throw new IllegalStateException("more than " + countMax + " unanswered produces");
+            throw new IllegalStateException("more than " + maxCount + " unanswered produces");
         }
         var producerId = produce.batch().producerId();
         queue.add(
-                new Pending(
+                new PendingProduce(
                         produce.ticket(),
                         produce.acks(),
                         producerId,
@@ -86,37 +87,37 @@ final class PendingProduces {
                         duplicate,
                         logAppendTimeMs,
                         produce.deadlineMs(),
-                        arrivals++));
+                        nextSequenceNumber++));
         if (producerId != BatchSummary.NO_PRODUCER_ID && !duplicate) {
             countByProducer.merge(producerId, 1, Integer::sum);
         }
     }
 
     /// Takes out all whose end is reached, lowest end first.
-    void takeReached(long offset, Consumer<Pending> answer) {
+    void takeReached(long offset, Consumer<PendingProduce> callback) {
         while (nextEndOffset() <= offset) {
-            answer.accept(forget(queue.remove()));
+            callback.accept(untrack(queue.remove()));
         }
     }
 
     /// Takes out all whose deadline has come, lowest end first.
-    void takeExpired(long nowMs, Consumer<Pending> answer) {
-        takeIf(queue.stream().filter(pending -> pending.deadlineMs() <= nowMs).toList(), answer);
+    void takeExpired(long nowMs, Consumer<PendingProduce> callback) {
+        takeIf(queue.stream().filter(pending -> pending.deadlineMs() <= nowMs).toList(), callback);
     }
 
     /// Takes out all that wait for more than the log holds: their append was refused.
-    void takeAbove(long logEndOffset, Consumer<Pending> answer) {
+    void takeAbove(long logEndOffset, Consumer<PendingProduce> callback) {
         takeIf(
                 queue.stream().filter(pending -> pending.endOffset() > logEndOffset).toList(),
-                answer);
+                callback);
     }
 
     /// Takes out all, lowest end first.
-    void takeAll(Consumer<Pending> answer) {
-        takeReached(Long.MAX_VALUE - 1, answer);
+    void takeAll(Consumer<PendingProduce> callback) {
+        takeReached(Long.MAX_VALUE - 1, callback);
     }
 
-    private void takeIf(List<Pending> chosen, Consumer<Pending> answer) {
+    private void takeIf(List<PendingProduce> chosen, Consumer<PendingProduce> callback) {
         if (chosen.isEmpty()) {
             return;
         }
@@ -124,11 +125,11 @@ final class PendingProduces {
         ordered.sort(BY_END);
         queue.removeAll(ordered);
         for (var pending : ordered) {
-            answer.accept(forget(pending));
+            callback.accept(untrack(pending));
         }
     }
 
-    private Pending forget(Pending pending) {
+    private PendingProduce untrack(PendingProduce pending) {
         if (pending.producerId() != BatchSummary.NO_PRODUCER_ID && !pending.duplicate()) {
             countByProducer.computeIfPresent(
                     pending.producerId(), (_, count) -> count == 1 ? null : count - 1);

@@ -8,14 +8,14 @@ import java.util.List;
 public sealed interface ProduceOutcome {
 
     /// The batch is in the log, as safe as the receipt says.
-    record Accepted(Receipt receipt) implements ProduceOutcome {}
+    record Accepted(ProduceReceipt receipt) implements ProduceOutcome {}
 
     /// This replica does not lead, or leads in another epoch than the request named. NOT_LEADER:
     /// refresh and retry.
     ///
     /// @param outcomeUnknown the batch was appended before the leadership ended; it may or may not
     ///   survive. Only a retry with the same sequence tells.
-    record Refused(NotLeader hint, boolean outcomeUnknown) implements ProduceOutcome {}
+    record Rejected(NotLeaderHint hint, boolean outcomeUnknown) implements ProduceOutcome {}
 
     /// NOT_ENOUGH_REPLICAS: the in-sync set is smaller than the topic demands for acks=all.
     record NotEnoughReplicas(int isrCount, int minInsyncReplicas) implements ProduceOutcome {}
@@ -37,11 +37,12 @@ public sealed interface ProduceOutcome {
 
     /// MESSAGE_TOO_LARGE: readers could not be sent a record.
     ///
-    /// @param record its place in the batch, from 0
-    record RecordTooLarge(int record, int sizeBytes, int limitBytes) implements ProduceOutcome {}
+    /// @param recordIndex its place in the batch, from 0
+    record RecordTooLarge(int recordIndex, int sizeBytes, int limitBytes)
+            implements ProduceOutcome {}
 
     /// DECOMPRESSED_SIZE_EXCEEDED.
-    record UnfoldsTooFar(int compressedBytes, long limitBytes) implements ProduceOutcome {}
+    record DecompressedTooLarge(int compressedBytes, long limitBytes) implements ProduceOutcome {}
 
     /// INVALID_TIMESTAMP: timestamps of records are too far from the wall clock.
     ///
@@ -67,10 +68,10 @@ public sealed interface ProduceOutcome {
 
     /// OFFSET_OUT_OF_RANGE: a batch that keeps its offsets begins elsewhere than the log ends.
     /// Nothing was stored.
-    record OtherEnd(long baseOffset, long logEndOffset) implements ProduceOutcome {}
+    record OffsetMismatch(long baseOffset, long logEndOffset) implements ProduceOutcome {}
 
     /// Pressure: the partition's queue, or its list of unanswered produces, is full. Retry later.
-    record Overloaded(String what) implements ProduceOutcome {}
+    record Overloaded(String resource) implements ProduceOutcome {}
 
     /// LOG_DIR_FULL: no space. Writes recover when space returns; reads go on.
     ///

@@ -13,9 +13,9 @@ final class ReplicaContext {
     private final ReplicaIdentity identity;
     private final LogQuery log;
     private final ReplicaLimits limits;
-    private final LogEnds ends;
+    private final LogEndOffsets ends;
     private final HighWatermark highWatermark;
-    private final CommittedState committed = new CommittedState();
+    private final CommittedPartitionState committed = new CommittedPartitionState();
 
     private PartitionConfig config = PartitionConfig.DEFAULT;
     private long lastSessionNumber;
@@ -25,11 +25,12 @@ final class ReplicaContext {
     private long nowMs;
     private boolean isDiskFull;
 
-    ReplicaContext(ReplicaIdentity identity, LogState state, LogQuery log, ReplicaLimits limits) {
+    ReplicaContext(
+            ReplicaIdentity identity, RecoveredLogState state, LogQuery log, ReplicaLimits limits) {
         this.identity = identity;
         this.log = log;
         this.limits = limits;
-        this.ends = new LogEnds(state);
+        this.ends = new LogEndOffsets(state);
         this.highWatermark = new HighWatermark(state.startingHighWatermark());
     }
 
@@ -75,7 +76,7 @@ final class ReplicaContext {
         return limits;
     }
 
-    LogEnds ends() {
+    LogEndOffsets ends() {
         return ends;
     }
 
@@ -84,16 +85,16 @@ final class ReplicaContext {
     }
 
     /// The log ends here now, after a cut or a reset.
-    void cut(long logEnd) {
+    void onTruncated(long logEnd) {
         if (logEnd < highWatermark.offset()) {
-            emit(new ReplicaEffect.CommittedCut(highWatermark.offset(), logEnd));
+            emit(new ReplicaEffect.ReportCommittedTruncation(highWatermark.offset(), logEnd));
         }
     }
 
     /// Whether the log may be cut at an offset, as a leader's log wants it: what this replica knows
     /// to be committed goes only after an election whose leader might lack it. A leader without it
     /// and without such an election has lost it, by an old copy of its disk for example.
-    boolean mayEndAt(long logEnd) {
+    boolean mayTruncateTo(long logEnd) {
         var committedEnd = highWatermark.offset();
         return logEnd >= committedEnd || epochBefore(committedEnd) < committed.uncleanEpoch();
     }
@@ -118,7 +119,7 @@ final class ReplicaContext {
         this.isDiskFull = isDiskFull;
     }
 
-    CommittedState committed() {
+    CommittedPartitionState committed() {
         return committed;
     }
 
@@ -140,8 +141,8 @@ final class ReplicaContext {
     }
 
     /// Asks for a flush if the topic's durability wants one now.
-    void requestFlush(boolean always) {
-        var wanted = always || config.durability() == Durability.FSYNC;
+    void requestFlush(boolean force) {
+        var wanted = force || config.durability() == Durability.FSYNC;
         if (wanted && !ends.isFlushed()) {
             emit(new ReplicaEffect.RequestFlush());
         }
@@ -149,9 +150,9 @@ final class ReplicaContext {
 
     /// A session of this process that no leader has seen: time makes it higher than those of a
     /// replica of the same partition that this process had before.
-    SessionId nextSession() {
+    ReplicationSessionId nextSession() {
         lastSessionNumber = Math.max(lastSessionNumber + 1, nowMs);
-        return new SessionId(identity.incarnation(), lastSessionNumber);
+        return new ReplicationSessionId(identity.incarnation(), lastSessionNumber);
     }
 
     long nextProposalNumber() {

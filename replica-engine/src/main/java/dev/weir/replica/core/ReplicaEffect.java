@@ -10,11 +10,12 @@ import java.util.SortedSet;
 public sealed interface ReplicaEffect {
 
     /// Write the ticket's batch at the end of the log. Those of one turn may be written together,
-    /// in order; then `Appended` or `AppendRefused` is due.
+    /// in order; then `Appended` or `AppendRejected` is due.
     ///
     /// @param baseOffset offset that its first record gets
     /// @param leaderEpoch epoch to be stamped into it
-    /// @param logAppendTimeMs the timestamp to stamp into the batch, or [Receipt#NO_TIME]
+    /// @param logAppendTimeMs the timestamp to stamp into the batch, or
+    ///   [ProduceReceipt#NO_TIMESTAMP]
     record Append(ProduceTicket ticket, long baseOffset, int leaderEpoch, long logAppendTimeMs)
             implements ReplicaEffect {}
 
@@ -23,34 +24,36 @@ public sealed interface ReplicaEffect {
     record RequestFlush() implements ReplicaEffect {}
 
     /// Answer a produce.
-    record AnswerProduce(ProduceTicket ticket, ProduceOutcome outcome) implements ReplicaEffect {}
+    record CompleteProduce(ProduceTicket ticket, ProduceOutcome outcome) implements ReplicaEffect {}
 
     /// Answer a parked fetch: read now, or the refusal.
-    record WakeFetch(FetchTicket ticket, FetchVerdict verdict) implements ReplicaEffect {}
+    record CompleteFetch(FetchTicket ticket, FetchDecision decision) implements ReplicaEffect {}
 
     /// Send a message to another replica, once the log holds what the turn appended. Of several
     /// [ReplicaMessage.Ack]s of one session in one turn the last is enough.
-    record Send(int toNode, Lane lane, ReplicaMessage message) implements ReplicaEffect {}
+    record Send(int toNode, ReplicationLane lane, ReplicaMessage message)
+            implements ReplicaEffect {}
 
     /// Push to a follower from an offset on, in place of any earlier feed of that follower. The
     /// first push goes out at once, empty if there is nothing yet; the later ones as the log grows.
     /// Each begins where the one before ended, and carries the high watermark and log start of the
     /// moment.
-    record Feed(int follower, SessionId session, Lane lane, long fromOffset)
+    record StartPush(
+            int follower, ReplicationSessionId session, ReplicationLane lane, long fromOffset)
             implements ReplicaEffect {}
 
     /// The follower of a feed holds everything below this offset: its window moves.
-    record AdvanceFeed(int follower, long ackedEnd) implements ReplicaEffect {}
+    record AdvancePushWindow(int follower, long ackedEnd) implements ReplicaEffect {}
 
     /// Push something to a follower that is fed, and nothing if need be: it makes the follower
     /// acknowledge, and tells it the high watermark.
-    record NudgeFeed(int follower) implements ReplicaEffect {}
+    record ForcePush(int follower) implements ReplicaEffect {}
 
     /// Push no more to a follower.
-    record StopFeed(int follower) implements ReplicaEffect {}
+    record StopPush(int follower) implements ReplicaEffect {}
 
     /// Write a leader's batches at the end of the log, with the offsets and epochs they carry, and
-    /// give the bytes back. Then `Appended` or `AppendRefused` is due, before any other event.
+    /// give the bytes back. Then `Appended` or `AppendRejected` is due, before any other event.
     ///
     /// @param baseOffset the log end, where they begin
     record AppendReplicated(PushedBatches batches, long baseOffset) implements ReplicaEffect {}
@@ -73,7 +76,7 @@ public sealed interface ReplicaEffect {
     ///
     /// @param highWatermark up to where it knew them
     /// @param logEnd from where they are gone
-    record CommittedCut(long highWatermark, long logEnd) implements ReplicaEffect {}
+    record ReportCommittedTruncation(long highWatermark, long logEnd) implements ReplicaEffect {}
 
     /// Tell the controller, and an operator, that the leader lacks records that this replica knows
     /// to be committed, and that no unclean election explains it. It keeps them. Repeated while it
@@ -81,13 +84,13 @@ public sealed interface ReplicaEffect {
     ///
     /// @param leaderEnd from where the leader lacks them
     /// @param highWatermark up to where this replica knows them
-    record KeepCommitted(int leaderId, int leaderEpoch, long leaderEnd, long highWatermark)
+    record ReportIncompleteLeader(int leaderId, int leaderEpoch, long leaderEnd, long highWatermark)
             implements ReplicaEffect {}
 
     /// Drop what lies below an offset: the leader keeps it no more. Needs no answer.
-    record RaiseLogStart(long offset) implements ReplicaEffect {}
+    record AdvanceLogStart(long offset) implements ReplicaEffect {}
 
-    /// Propose an ISR to the controller. `IsrAnswered` is due, at the latest as `Unknown`.
+    /// Propose an ISR to the controller. `IsrResponse` is due, at the latest as `Unknown`.
     ///
     /// @param proposalNumber names the proposal in its answer; a retry repeats all of it
     /// @param partitionEpoch the one that the change is based on

@@ -8,10 +8,11 @@ import java.util.OptionalLong;
 public sealed interface ReplicaEvent {
 
     /// What the replica's dealings with others bring.
-    sealed interface OfReplication extends ReplicaEvent {}
+    sealed interface ReplicationEvent extends ReplicaEvent {}
 
     /// The metadata changed. Images arrive in order.
-    record ImageChanged(Assignment assignment, PartitionConfig config) implements ReplicaEvent {}
+    record ImageChanged(PartitionAssignment assignment, PartitionConfig config)
+            implements ReplicaEvent {}
 
     /// A valid batch wants to be appended.
     ///
@@ -30,8 +31,8 @@ public sealed interface ReplicaEvent {
             implements ReplicaEvent {}
 
     /// Every [ReplicaEffect.Append], or the [ReplicaEffect.AppendReplicated], asked for so far is
-    /// in the log. Nothing but `Produce` may come between an `Append` and this or `AppendRefused`,
-    /// and nothing at all between an `AppendReplicated` and this or `AppendRefused`.
+    /// in the log. Nothing but `Produce` may come between an `Append` and this or `AppendRejected`,
+    /// and nothing at all between an `AppendReplicated` and this or `AppendRejected`.
     ///
     /// @param endOffset the log end now, exclusive
     record Appended(long endOffset) implements ReplicaEvent {}
@@ -40,10 +41,10 @@ public sealed interface ReplicaEvent {
     /// `AppendReplicated`, bytes that are no valid batches.
     ///
     /// @param outcome for who sent something
-    record AppendRefused(ProduceOutcome outcome) implements ReplicaEvent {
+    record AppendRejected(ProduceOutcome outcome) implements ReplicaEvent {
 
         /// Of a full disk.
-        public AppendRefused(String reason) {
+        public AppendRejected(String reason) {
             this(new ProduceOutcome.LogDirFull(reason));
         }
     }
@@ -56,10 +57,10 @@ public sealed interface ReplicaEvent {
     /// A flush proved nothing, but a later one may: no space for what lies beside the batches.
     ///
     /// @param outcome for who sends something meanwhile
-    record FlushRefused(ProduceOutcome outcome) implements ReplicaEvent {
+    record FlushRejected(ProduceOutcome outcome) implements ReplicaEvent {
 
         /// Of a full disk.
-        public FlushRefused(String reason) {
+        public FlushRejected(String reason) {
             this(new ProduceOutcome.LogDirFull(reason));
         }
     }
@@ -67,15 +68,16 @@ public sealed interface ReplicaEvent {
     /// A reader waits for something at or above an offset to be committed.
     ///
     /// @param leaderEpoch highest leader epoch the reader has seen
-    /// @param fromFollower the reader takes what a follower has to give
-    record Park(FetchTicket ticket, long offset, OptionalInt leaderEpoch, boolean fromFollower)
+    /// @param allowFollower the reader takes what a follower has to give
+    record ParkFetch(
+            FetchTicket ticket, long offset, OptionalInt leaderEpoch, boolean allowFollower)
             implements ReplicaEvent {}
 
     /// A reader has gone. Does nothing if it was answered.
-    record Unpark(FetchTicket ticket) implements ReplicaEvent {}
+    record UnparkFetch(FetchTicket ticket) implements ReplicaEvent {}
 
-    /// Time passed. Every 50 ms or so while [ReplicaView#wantsTicks] says that anything waits for
-    /// it.
+    /// Time passed. Every 50 ms or so while [ReplicaStateSnapshot#wantsTicks] says that anything
+    /// waits for it.
     record Tick() implements ReplicaEvent {}
 
     /// The log or its directory failed, or an invariant broke.
@@ -90,18 +92,18 @@ public sealed interface ReplicaEvent {
     record Close() implements ReplicaEvent {}
 
     /// A message of another replica has arrived. The replica owns the bytes of a push from here on.
-    record Received(int fromNode, ReplicaMessage message) implements OfReplication {}
+    record Received(int fromNode, ReplicaMessage message) implements ReplicationEvent {}
 
     /// The stream that carried a lane to or from a node broke: what was on its way may be lost.
-    record LinkBroken(int node, Lane lane) implements OfReplication {}
+    record LinkBroken(int node, ReplicationLane lane) implements ReplicationEvent {}
 
     /// The follower is still receiving one large message on a lane that it shares with `node`, and
     /// all later messages of the leader wait behind it. Both replicas get this event about every
     /// 400 ms while bytes keep arriving.
-    record SlowTransfer(int node, Lane lane) implements OfReplication {}
+    record SlowTransfer(int node, ReplicationLane lane) implements ReplicationEvent {}
 
     /// A feed cannot go on, because the log no longer holds what comes next or cannot be read.
-    record FeedBroken(int follower, SessionId session) implements OfReplication {}
+    record PushFailed(int follower, ReplicationSessionId session) implements ReplicationEvent {}
 
     /// A [ReplicaEffect.TruncateTo] is done, and durable.
     ///
@@ -115,5 +117,5 @@ public sealed interface ReplicaEvent {
 
     /// The controller answered a [ReplicaEffect.ProposeIsr], or it is given up as unknown. May come
     /// late, twice, or never.
-    record IsrAnswered(long proposalNumber, IsrOutcome outcome) implements OfReplication {}
+    record IsrResponse(long proposalNumber, AlterIsrOutcome outcome) implements ReplicationEvent {}
 }

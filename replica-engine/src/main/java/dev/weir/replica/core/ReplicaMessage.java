@@ -7,14 +7,14 @@ import java.util.UUID;
 /// What replicas of one partition tell each other. Every message names its session; lost, late,
 /// repeated and reordered ones are harmless.
 ///
-/// A session is opened by the follower. The leader's first answer is [Diverged], [Reset], [Refused]
-/// or the first [Push]; from then on only pushes and acks pass. A session ends with the leader's
-/// epoch, with a higher one of the same follower, with another incarnation of it, and with a push
-/// that does not begin at the follower's end.
+/// A session is opened by the follower. The leader's first answer is [Diverged], [Reset],
+/// [Rejected] or the first [Push]; from then on only pushes and acks pass. A session ends with the
+/// leader's epoch, with a higher one of the same follower, with another incarnation of it, and with
+/// a push that does not begin at the follower's end.
 public sealed interface ReplicaMessage {
 
     /// The session it belongs to.
-    SessionId session();
+    ReplicationSessionId session();
 
     /// The leader's epoch in which the session was opened.
     int leaderEpoch();
@@ -34,10 +34,10 @@ public sealed interface ReplicaMessage {
     /// @param highWatermark the follower's: a leader that lacks what is below it can say so
     /// @param isDiskFull whether the follower's last append was refused for lack of disk space
     record OpenSession(
-            SessionId session,
+            ReplicationSessionId session,
             int leaderEpoch,
             UUID directoryId,
-            Lane lane,
+            ReplicationLane lane,
             long fetchOffset,
             int lastEpoch,
             long highWatermark,
@@ -46,10 +46,10 @@ public sealed interface ReplicaMessage {
 
         /// Opens a session for a follower whose disk has space.
         public OpenSession(
-                SessionId session,
+                ReplicationSessionId session,
                 int leaderEpoch,
                 UUID directoryId,
-                Lane lane,
+                ReplicationLane lane,
                 long fetchOffset,
                 int lastEpoch,
                 long highWatermark) {
@@ -70,14 +70,14 @@ public sealed interface ReplicaMessage {
     /// @param appendedEnd exclusive end of the log
     /// @param durableEnd exclusive end of what is on stable storage
     /// @param highWatermark the follower's, so that its leader knows what it has heard
-    /// @param readersWait readers wait at the follower for a higher one
+    /// @param hasWaitingReaders readers wait at the follower for a higher one
     record Ack(
-            SessionId session,
+            ReplicationSessionId session,
             int leaderEpoch,
             long appendedEnd,
             long durableEnd,
             long highWatermark,
-            boolean readersWait)
+            boolean hasWaitingReaders)
             implements ToLeader {}
 
     /// First message only: the follower cuts its log to the smaller of `endOffset` and its own end
@@ -86,7 +86,7 @@ public sealed interface ReplicaMessage {
     /// @param epoch the largest one that the leader holds and that is not above the follower's
     ///   last; -1 if the two have nothing in common
     /// @param endOffset exclusive end of that epoch at the leader; its log start if there is none
-    record Diverged(SessionId session, int leaderEpoch, int epoch, long endOffset)
+    record Diverged(ReplicationSessionId session, int leaderEpoch, int epoch, long endOffset)
             implements ToFollower {}
 
     /// First message only: the follower forgets everything and begins at `logStart`, with this
@@ -95,7 +95,7 @@ public sealed interface ReplicaMessage {
     /// @param epochHistory encoded epochs below `logStart`
     /// @param producerStates encoded producers as they were at `logStart`
     record Reset(
-            SessionId session,
+            ReplicationSessionId session,
             int leaderEpoch,
             long logStart,
             ByteBuffer epochHistory,
@@ -108,7 +108,7 @@ public sealed interface ReplicaMessage {
     /// @param highWatermark the leader's; only rises
     /// @param logStart the leader's; only rises
     record Push(
-            SessionId session,
+            ReplicationSessionId session,
             int leaderEpoch,
             long baseOffset,
             PushedBatches batches,
@@ -118,5 +118,5 @@ public sealed interface ReplicaMessage {
 
     /// There is no such session here: not the leader, another epoch, an unknown incarnation. The
     /// follower opens again after a pause or with a newer image.
-    record Refused(SessionId session, int leaderEpoch) implements ToFollower {}
+    record Rejected(ReplicationSessionId session, int leaderEpoch) implements ToFollower {}
 }

@@ -5,38 +5,38 @@ import java.util.OptionalLong;
 
 /// How far one replica is, as its leader knows it.
 ///
-/// @param isAwaited the high watermark waits for it: it is in sync, or may be by now
+/// @param isInMaximalIsr the high watermark waits for it: it is in sync, or may be by now
 /// @param hasSession records are pushed to it, or will be at once; always, of the leader itself
 /// @param appendedOffset exclusive end of its log; empty until it has said so in its session
 /// @param durableOffset exclusive end of what is on its stable storage; empty likewise
-/// @param behindMs how long ago it held everything that the leader held, in milliseconds; 0 if it
-///   does now
-/// @param lackedOffset from where the leader lacks records that this replica knows to be committed,
-///   and keeps instead of following; empty: it lacks none
+/// @param lagMs how long ago it held everything that the leader held, in milliseconds; 0 if it does
+///   now
+/// @param leaderMissingOffset from where the leader lacks records that this replica knows to be
+///   committed, and keeps instead of following; empty: it lacks none
 public record ReplicaProgress(
         int nodeId,
-        boolean isAwaited,
+        boolean isInMaximalIsr,
         boolean hasSession,
         OptionalLong appendedOffset,
         OptionalLong durableOffset,
-        long behindMs,
-        OptionalLong lackedOffset) {
+        long lagMs,
+        OptionalLong leaderMissingOffset) {
 
     /// Of a replica that has nothing that its leader lacks.
     public ReplicaProgress(
             int nodeId,
-            boolean isAwaited,
+            boolean isInMaximalIsr,
             boolean hasSession,
             OptionalLong appendedOffset,
             OptionalLong durableOffset,
-            long behindMs) {
+            long lagMs) {
         this(
                 nodeId,
-                isAwaited,
+                isInMaximalIsr,
                 hasSession,
                 appendedOffset,
                 durableOffset,
-                behindMs,
+                lagMs,
                 OptionalLong.empty());
     }
 

@@ -10,7 +10,7 @@ import java.util.List;
 /// @param highWatermark exclusive end of what may be read
 /// @param logEndOffset exclusive
 /// @param durability what it goes by, which may be older than the newest image's
-/// @param isFull the last append or flush found no room on the disk
+/// @param isDiskFull the last append or flush found no room on the disk
 /// @param replicas all of them, this one first; empty unless it leads
 public record ReplicaReport(
         ReplicaRole role,
@@ -18,5 +18,5 @@ public record ReplicaReport(
         long highWatermark,
         long logEndOffset,
         Durability durability,
-        boolean isFull,
+        boolean isDiskFull,
         List<ReplicaProgress> replicas) {}

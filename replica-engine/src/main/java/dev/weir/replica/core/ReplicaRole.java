@@ -13,7 +13,7 @@ package dev.weir.replica.core;
 /// ```
 public sealed interface ReplicaRole {
 
-    /// Node that leads as far as this replica knows, or [Assignment#NO_LEADER].
+    /// Node that leads as far as this replica knows, or [PartitionAssignment#NO_LEADER].
     int leaderId();
 
     /// Newest leader epoch this replica has heard of. Never decreases.
@@ -32,16 +32,22 @@ public sealed interface ReplicaRole {
     /// @param reason for people; not parsed by anyone
     /// @param readable what was committed may still be read where the disk lets it be: true after
     ///   an I/O error, false after a broken invariant
-    /// @param knowsAll it led, ready for readers, when it went offline, and nobody has led since:
-    ///   it knows where the committed records end, and what is out of range
-    record Offline(int leaderId, int leaderEpoch, String reason, boolean readable, boolean knowsAll)
+    /// @param isHighWatermarkCurrent it led, ready for readers, when it went offline, and nobody
+    ///   has led since: it knows where the committed records end, and what is out of range
+    record Offline(
+            int leaderId,
+            int leaderEpoch,
+            String reason,
+            boolean readable,
+            boolean isHighWatermarkCurrent)
             implements ReplicaRole {
 
         /// Another leader epoch begins.
-        Offline in(int newLeaderId, int newEpoch) {
-            var isNext = leaderId != Assignment.NO_LEADER && newEpoch == leaderEpoch + 1;
-            var nobodyLed = isNext && newLeaderId == Assignment.NO_LEADER;
-            return new Offline(newLeaderId, newEpoch, reason, readable, knowsAll && nobodyLed);
+        Offline withLeader(int newLeaderId, int newEpoch) {
+            var isNext = leaderId != PartitionAssignment.NO_LEADER && newEpoch == leaderEpoch + 1;
+            var hadNoLeader = isNext && newLeaderId == PartitionAssignment.NO_LEADER;
+            return new Offline(
+                    newLeaderId, newEpoch, reason, readable, isHighWatermarkCurrent && hadNoLeader);
         }
     }
 }

@@ -4,40 +4,40 @@ package dev.weir.replica.shell;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.PartitionLog;
-import dev.weir.log.compaction.Compaction;
+import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.recovery.LogScrub;
 import dev.weir.log.segment.SegmentInfo;
-import dev.weir.record.BatchCheck;
+import dev.weir.mailbox.Mailbox;
+import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
-import dev.weir.record.RecordTimestamps;
+import dev.weir.record.TimestampRangeCheck;
 import dev.weir.record.TimestampType;
-import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsListener;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
-import dev.weir.replica.ProduceCommand;
 import dev.weir.replica.ProduceListener;
-import dev.weir.replica.core.Assignment;
+import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.BatchSummary;
 import dev.weir.replica.core.FlushWaiters;
-import dev.weir.replica.core.IsrOutcome;
-import dev.weir.replica.core.Lane;
-import dev.weir.replica.core.LogState;
-import dev.weir.replica.core.OffsetContent;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.PartitionReplica;
 import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.RecoveredLogState;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaReport;
 import dev.weir.replica.core.ReplicaRole;
-import dev.weir.replica.core.ReplicaView;
-import dev.weir.turns.Mailbox;
+import dev.weir.replica.core.ReplicaStateMachine;
+import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.ReplicationLane;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,62 +52,63 @@ import java.util.function.IntConsumer;
 
 /// A partition over a log on this node: mailbox, replica, log, and what connects them.
 ///
-/// A produce: checked here → mailbox → [PartitionTurns] → log. A fetch: [PartitionReader], and the
-/// mailbox only to wait.
+/// A produce: checked here → mailbox → [PartitionEventProcessor] → log. A fetch: [PartitionReader],
+/// and the mailbox only to wait.
 public final class LocalPartition implements Partition {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalPartition.class);
 
     private final PartitionLog log;
-    private final PartitionServices services;
-    private final PartitionTurns turns;
+    private final PartitionContext services;
+    private final PartitionEventProcessor processor;
     private final Mailbox<PartitionTask> mailbox;
     private final PartitionReader reader;
 
     /// Of the newest image: batches are checked before their turn.
-    private volatile int batchBytesMax;
+    private volatile int maxBatchBytes;
 
     private volatile PartitionConfig config = PartitionConfig.DEFAULT;
 
     /// The topic's compaction settings according to the newest image.
-    private volatile Compaction compaction = Compaction.OFF;
+    private volatile CompactionConfig compaction = CompactionConfig.OFF;
 
-    private final OtherCopies copies;
+    private final RepairSource repairSource;
     private volatile boolean isRefilling;
 
     /// @param log open and recovered; the partition's own from now on
     /// @param highWatermark the checkpointed one, 0 if there is none
-    public LocalPartition(PartitionLog log, long highWatermark, PartitionServices services) {
+    public LocalPartition(PartitionLog log, long highWatermark, PartitionContext services) {
         this.log = log;
         this.services = services;
         var state =
-                new LogState(
+                new RecoveredLogState(
                         log.logStartOffset(),
                         log.logEndOffset(),
                         log.durableEndOffset(),
                         log.latestEpoch(),
                         highWatermark);
         var replica =
-                new PartitionReplica(
-                        services.identity(), state, new LogAnswers(log), services.limits());
-        this.turns = new PartitionTurns(log, replica, services);
+                new ReplicaStateMachine(
+                        services.identity(), state, new PartitionLogQuery(log), services.limits());
+        this.processor = new PartitionEventProcessor(log, replica, services);
         this.mailbox =
                 new Mailbox<>(
                         services.mailboxCapacity(),
-                        turns,
+                        processor,
                         services.threads().workers(),
                         services.clocks().monotonicNs());
-        this.copies = new OtherCopies(log.partition(), services.ports().links(), turns::view);
-        this.batchBytesMax = services.batchBytesMax();
+        this.repairSource =
+                new RepairSource(log.partition(), services.ports().links(), processor::view);
+        this.maxBatchBytes = services.maxBatchBytes();
         this.reader =
                 new PartitionReader(
                         log,
                         services.threads(),
-                        turns::view,
+                        processor::view,
                         this::park,
-                        copies,
+                        repairSource,
                         services.onLogFailure());
-        turns.connect(mailbox, reader);
+        processor.connect(mailbox, reader);
     }
 
     @Override
@@ -116,50 +117,57 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
-    public void produce(ProduceCommand command, ProduceListener listener) {
+    public void produce(ProduceParams command, ProduceListener listener) {
         var queued = new QueuedProduce(command, listener);
         switch (check(command)) {
-            case BatchCheck.Valid(RecordBatch valid) -> enqueue(command, queued, valid);
-            case BatchCheck.WrongMaxTimestamp(RecordBatch batch, long maxTimestampMs) -> {
+            case BatchValidationResult.Valid(RecordBatch valid) -> enqueue(command, queued, valid);
+            case BatchValidationResult.WrongMaxTimestamp(
+                            RecordBatch batch,
+                            long maxTimestampMs) -> {
                 batch.stampMaxTimestamp(TimestampType.CREATE_TIME, maxTimestampMs);
                 enqueue(command, queued, batch);
             }
-            case BatchCheck.MissingKeys(int count, List<Integer> indexes) ->
-                    queued.answer(new ProduceOutcome.MissingKeys(count, indexes));
-            case BatchCheck.Malformed(String field, String reason) ->
-                    queued.answer(new ProduceOutcome.CorruptBatch(field, reason));
-            case BatchCheck.TooLarge(int sizeBytes, int limitBytes) ->
-                    queued.answer(new ProduceOutcome.BatchTooLarge(sizeBytes, limitBytes));
-            case BatchCheck.RecordTooLarge(int record, int sizeBytes, int limitBytes) ->
-                    queued.answer(new ProduceOutcome.RecordTooLarge(record, sizeBytes, limitBytes));
-            case BatchCheck.UnfoldsTooFar(int compressedBytes, long limitBytes) ->
-                    queued.answer(new ProduceOutcome.UnfoldsTooFar(compressedBytes, limitBytes));
+            case BatchValidationResult.MissingKeys(int count, List<Integer> indexes) ->
+                    queued.complete(new ProduceOutcome.MissingKeys(count, indexes));
+            case BatchValidationResult.Malformed(String field, String reason) ->
+                    queued.complete(new ProduceOutcome.CorruptBatch(field, reason));
+            case BatchValidationResult.TooLarge(int sizeBytes, int limitBytes) ->
+                    queued.complete(new ProduceOutcome.BatchTooLarge(sizeBytes, limitBytes));
+            case BatchValidationResult.RecordTooLarge(
+                            int recordIndex,
+                            int sizeBytes,
+                            int limitBytes) ->
+                    queued.complete(
+                            new ProduceOutcome.RecordTooLarge(recordIndex, sizeBytes, limitBytes));
+            case BatchValidationResult.DecompressedTooLarge(int compressedBytes, long limitBytes) ->
+                    queued.complete(
+                            new ProduceOutcome.DecompressedTooLarge(compressedBytes, limitBytes));
         }
     }
 
-    private BatchCheck check(ProduceCommand command) {
+    private BatchValidationResult check(ProduceParams command) {
         var batch = command.batch();
         int at = batch.position();
         int bytes = batch.remaining();
         // A copy may contain records without a key from before its topic was compacted.
         if (command.keepsOffsets()) {
-            return BatchValidator.checkForCopy(batch, at, bytes, batchBytesMax);
+            return BatchValidator.checkForCopy(batch, at, bytes, maxBatchBytes);
         }
-        return compaction.isOn()
-                ? BatchValidator.checkForKeyedAppend(batch, at, bytes, batchBytesMax)
-                : BatchValidator.checkForAppend(batch, at, bytes, batchBytesMax);
+        return compaction.isEnabled()
+                ? BatchValidator.checkForKeyedAppend(batch, at, bytes, maxBatchBytes)
+                : BatchValidator.checkForAppend(batch, at, bytes, maxBatchBytes);
     }
 
     /// Applies the topic's timestamp limits. Reads the records again only if one can be outside
     /// them.
     private Optional<ProduceOutcome> checkTimestamps(RecordBatch batch, long wallMs) {
         var topic = config;
-        long minMs = topic.timestampMinMs(wallMs);
-        long maxMs = topic.timestampMaxMs(wallMs);
+        long minMs = topic.minTimestampMs(wallMs);
+        long maxMs = topic.maxTimestampMs(wallMs);
         if (topic.usesLogAppendTime() || (minMs <= 0 && batch.maxTimestampMs() <= maxMs)) {
             return Optional.empty();
         }
-        return RecordTimestamps.outside(batch, services.batchBytesMax(), minMs, maxMs)
+        return TimestampRangeCheck.findOutliers(batch, services.maxBatchBytes(), minMs, maxMs)
                 .map(
                         found ->
                                 new ProduceOutcome.InvalidTimestamp(
@@ -168,7 +176,7 @@ public final class LocalPartition implements Partition {
                                         found.indexes()));
     }
 
-    private void enqueue(ProduceCommand command, QueuedProduce queued, RecordBatch batch) {
+    private void enqueue(ProduceParams command, QueuedProduce queued, RecordBatch batch) {
         long wallMs = services.clocks().wallMs().getAsLong();
         // A copy was checked by the log that first stored it, with that log's clock and settings.
         var rejection =
@@ -176,7 +184,7 @@ public final class LocalPartition implements Partition {
                         ? Optional.<ProduceOutcome>empty()
                         : checkTimestamps(batch, wallMs);
         if (rejection.isPresent()) {
-            queued.answer(rejection.get());
+            queued.complete(rejection.get());
             return;
         }
         var event =
@@ -196,12 +204,12 @@ public final class LocalPartition implements Partition {
                                 ? OptionalLong.of(batch.baseOffset())
                                 : OptionalLong.empty());
         if (!mailbox.offerInline(new PartitionTask.Step(event))) {
-            queued.answer(new ProduceOutcome.Overloaded("partition queue"));
+            queued.complete(new ProduceOutcome.Overloaded("partition queue"));
         }
     }
 
     @Override
-    public PendingFetch fetch(FetchCommand command, FetchListener listener) {
+    public PendingFetch fetch(FetchParams command, FetchListener listener) {
         var fetch = new QueuedFetch(command, listener, this::unpark);
         reader.fetch(fetch);
         return fetch;
@@ -211,25 +219,24 @@ public final class LocalPartition implements Partition {
         var command = fetch.command();
         return mailbox.offerInline(
                 new PartitionTask.Step(
-                        new ReplicaEvent.Park(
+                        new ReplicaEvent.ParkFetch(
                                 fetch,
                                 command.offset(),
                                 command.leaderEpoch(),
-                                command.fromFollower())));
+                                command.allowFollower())));
     }
 
     private void unpark(QueuedFetch fetch) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.Unpark(fetch)));
+        mailbox.post(new PartitionTask.Step(new ReplicaEvent.UnparkFetch(fetch)));
     }
 
     @Override
     public void listOffsets(
-            OffsetQuestion question, OptionalInt leaderEpoch, ListOffsetsListener listener) {
-        Runnable lookup = () -> reader.listOffsets(question, leaderEpoch, listener);
-        var view = turns.view();
+            OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener) {
+        Runnable lookup = () -> reader.listOffsets(query, leaderEpoch, listener);
+        var view = processor.view();
         boolean dependsOnHighWatermark =
-                !(question instanceof OffsetQuestion.Earliest
-                        || question instanceof OffsetQuestion.EndOfEpoch);
+                !(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.EndOfEpoch);
         boolean isDelayed =
                 dependsOnHighWatermark
                         && FlushWaiters.isFlushPending(view)
@@ -242,28 +249,29 @@ public final class LocalPartition implements Partition {
 
     @Override
     public CompletableFuture<ReplicaReport> report() {
-        var answer = new CompletableFuture<ReplicaReport>();
-        return asked(new PartitionTask.Report(answer), answer);
+        var result = new CompletableFuture<ReplicaReport>();
+        return submitQuery(new PartitionTask.QueryReport(result), result);
     }
 
     @Override
     public CompletableFuture<List<ActiveProducer>> producers() {
-        var answer = new CompletableFuture<List<ActiveProducer>>();
-        return asked(new PartitionTask.Producers(answer), answer);
+        var result = new CompletableFuture<List<ActiveProducer>>();
+        return submitQuery(new PartitionTask.QueryProducers(result), result);
     }
 
-    private <T> CompletableFuture<T> asked(PartitionTask question, CompletableFuture<T> answer) {
-        return mailbox.offer(question)
-                ? answer
+    private <T> CompletableFuture<T> submitQuery(PartitionTask query, CompletableFuture<T> result) {
+        return mailbox.offer(query)
+                ? result
                 : CompletableFuture.failedFuture(new RejectedExecutionException("partition queue"));
     }
 
     @Override
-    public CompletableFuture<OffsetContent> contentAt(long offset) {
+    public CompletableFuture<OffsetInspection> contentAt(long offset) {
         try {
-            var startOffset = turns.view().startOffset(log.logStartOffset());
+            var startOffset = processor.view().startOffset(log.logStartOffset());
             return CompletableFuture.supplyAsync(
-                    () -> OffsetLookup.at(log, startOffset, offset), services.threads().readers());
+                    () -> OffsetInspector.inspect(log, startOffset, offset),
+                    services.threads().readers());
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -286,19 +294,19 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
-    public boolean leads() {
-        return PartitionReader.isLeading(turns.view());
+    public boolean isLeader() {
+        return PartitionReader.isLeading(processor.view());
     }
 
     @Override
-    public boolean leadsIn(int leaderEpoch) {
-        var view = turns.view();
+    public boolean isLeaderInEpoch(int leaderEpoch) {
+        var view = processor.view();
         return PartitionReader.isLeading(view) && view.role().leaderEpoch() == leaderEpoch;
     }
 
     @Override
     public PartitionStatus status() {
-        var view = turns.view();
+        var view = processor.view();
         return new PartitionStatus(
                 id(),
                 view.role().leaderId(),
@@ -312,9 +320,9 @@ public final class LocalPartition implements Partition {
                 view.durableEndOffset(),
                 view.logEndOffset(),
                 offlineReason(view),
-                view.isAhead(),
-                turns.isOutOfRoom(),
-                log.scrub().isDamaged());
+                view.isAheadOfLeader(),
+                processor.isOutOfSpace(),
+                log.scrub().isCorrupt());
     }
 
     /// Sets whether the log replaces a quarantined one and has not been in sync yet.
@@ -330,15 +338,16 @@ public final class LocalPartition implements Partition {
                 : fault;
     }
 
-    private static Optional<String> offlineReason(ReplicaView view) {
+    private static Optional<String> offlineReason(ReplicaStateSnapshot view) {
         return view.role() instanceof ReplicaRole.Offline offline
                 ? Optional.of(offline.reason())
                 : Optional.empty();
     }
 
     /// Brings what the metadata says. Takes effect in a turn of its own, in the order of the calls.
-    public void applyImage(Assignment assignment, PartitionConfig config, LogConfig logConfig) {
-        mailbox.post(following(assignment, config, logConfig));
+    public void applyImage(
+            PartitionAssignment assignment, PartitionConfig config, LogConfig logConfig) {
+        mailbox.post(imageTask(assignment, config, logConfig));
     }
 
     /// Brings the first image, as [#applyImage] does, but in this thread: of a thousand partitions
@@ -346,29 +355,32 @@ public final class LocalPartition implements Partition {
     ///
     /// @param publish lets others find the partition; nothing that they bring comes before the
     ///   image
-    public void begin(
-            Assignment assignment, PartitionConfig config, LogConfig logConfig, Runnable publish) {
-        mailbox.postInline(following(assignment, config, logConfig), publish);
+    public void start(
+            PartitionAssignment assignment,
+            PartitionConfig config,
+            LogConfig logConfig,
+            Runnable publish) {
+        mailbox.postInline(imageTask(assignment, config, logConfig), publish);
     }
 
-    private PartitionTask following(
-            Assignment assignment, PartitionConfig config, LogConfig logConfig) {
-        batchBytesMax = Math.min(services.batchBytesMax(), config.batchBytesMax());
+    private PartitionTask imageTask(
+            PartitionAssignment assignment, PartitionConfig config, LogConfig logConfig) {
+        maxBatchBytes = Math.min(services.maxBatchBytes(), config.maxBatchBytes());
         compaction = logConfig.compaction();
         this.config = config;
-        return new PartitionTask.Follow(
+        return new PartitionTask.ApplyImage(
                 logConfig, new ReplicaEvent.ImageChanged(assignment, config));
     }
 
     /// The high watermark, for the checkpoint.
     public long highWatermark() {
-        return turns.view().highWatermark();
+        return processor.view().highWatermark();
     }
 
     /// Lets time pass, if anything here waits for it. To be called a few times a second: deadlines
     /// are kept, and what `replicated` topics appended is flushed, by this.
     public void tick() {
-        if (turns.takesTick()) {
+        if (processor.tryScheduleTick()) {
             mailbox.post(new PartitionTask.Step(new ReplicaEvent.Tick()));
         }
     }
@@ -393,42 +405,42 @@ public final class LocalPartition implements Partition {
     /// **Threading:** any thread; may do the work inline.
     ///
     /// @param message the bytes of a push are the partition's from now on
-    public void receive(int fromNode, Lane lane, ReplicaMessage message) {
-        var sound = Inbound.isSound(message);
-        if (!sound) {
+    public void receive(int fromNode, ReplicationLane lane, ReplicaMessage message) {
+        var isValid = InboundBatchValidator.isValid(message);
+        if (!isValid) {
             LOG.atError()
                     .addKeyValue("partition", id())
                     .log("Node {} sent on {} what is not valid; it is dropped", fromNode, lane);
         }
         var event = new PartitionTask.Step(new ReplicaEvent.Received(fromNode, message));
-        if (sound && mailbox.offerInline(event)) {
+        if (isValid && mailbox.offerInline(event)) {
             return;
         }
         if (message instanceof ReplicaMessage.Push push) {
             push.batches().release();
-        } else if (sound) {
+        } else if (isValid) {
             // Small and few: that clients fill the queue must not hold up those who acknowledge.
             mailbox.post(event);
         }
     }
 
     /// The stream that carried a lane to or from a node broke.
-    public void linkBroken(int node, Lane lane) {
+    public void onLinkBroken(int node, ReplicationLane lane) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.LinkBroken(node, lane)));
     }
 
     /// Reports a [ReplicaEvent.SlowTransfer].
-    public void slowTransfer(int node, Lane lane) {
+    public void onSlowTransfer(int node, ReplicationLane lane) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.SlowTransfer(node, lane)));
     }
 
     /// The controller's answer to a proposed in-sync set.
-    public void isrAnswered(long proposalNumber, IsrOutcome outcome) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.IsrAnswered(proposalNumber, outcome)));
+    public void onIsrResponse(long proposalNumber, AlterIsrOutcome outcome) {
+        mailbox.post(new PartitionTask.Step(new ReplicaEvent.IsrResponse(proposalNumber, outcome)));
     }
 
     /// The directory failed: nothing is acknowledged any more; reads go on where possible.
-    public void directoryFailed(String reason) {
+    public void onDirectoryFailed(String reason) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.Failed(reason, true)));
     }
 
@@ -436,7 +448,7 @@ public final class LocalPartition implements Partition {
     ///
     /// @return done when nothing waits for an answer
     public CompletableFuture<Void> drain() {
-        var drained = turns.onDrained();
+        var drained = processor.drainedFuture();
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.Drain()));
         return drained;
     }
@@ -445,7 +457,7 @@ public final class LocalPartition implements Partition {
     ///
     /// @return done when no turn and no flush will touch the log any more: its owner may close it
     public CompletableFuture<Void> close() {
-        var idle = turns.onIdle();
+        var idle = processor.idleFuture();
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.Close()));
         return idle;
     }
@@ -454,11 +466,12 @@ public final class LocalPartition implements Partition {
     /// have. Waits for the disk and for them.
     ///
     /// @param baseOffset of the segment
-    /// @param pace told of bytes that were read, and may wait
-    public LogScrub.Found scrub(long baseOffset, IntConsumer pace) {
+    /// @param throttle told of bytes that were read, and may wait
+    public LogScrub.ScanResult scrub(long baseOffset, IntConsumer throttle) {
         var nowMs = services.clocks().wallMs().getAsLong();
-        var startOffset = turns.view().startOffset(log.logStartOffset());
-        return log.scrub().look(baseOffset, new LogScrub.Order(copies, pace, startOffset, nowMs));
+        var startOffset = processor.view().startOffset(log.logStartOffset());
+        return log.scrub()
+                .scan(baseOffset, new LogScrub.Options(repairSource, throttle, startOffset, nowMs));
     }
 
     /// The log, for its owner: to close it after [#close], and to delete it.

@@ -3,8 +3,8 @@ package dev.weir.replica.shell;
 
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
-import dev.weir.log.compaction.CompactionRun;
-import dev.weir.replica.Cleaner;
+import dev.weir.log.compaction.CompactionTask;
+import dev.weir.replica.CompactionScheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /// Compacts a partition's log, a piece at a time, beside everything else that happens to it: the
-/// [Cleaner]'s thread reads and writes, and the turn only swaps segments.
+/// [CompactionScheduler]'s thread reads and writes, and the turn only swaps segments.
 ///
 /// ```
 ///   idle ──▶ queued at the cleaner ──▶ a piece works ⇄ the turn takes it ──▶ idle
@@ -27,106 +27,114 @@ final class LogCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(LogCompactor.class);
 
     private final PartitionLog log;
-    private final Cleaner cleaner;
-    private final Consumer<PartitionTask> self;
+    private final CompactionScheduler scheduler;
+    private final Consumer<PartitionTask> mailbox;
 
     private enum State {
         IDLE,
         QUEUED,
         /// A piece of a pass is at work.
-        WORKING,
+        RUNNING,
         /// A piece is done, and the turn has not taken it.
         DONE
     }
 
     private State state = State.IDLE;
-    private boolean hasTurn;
-    private @Nullable CompactionRun run;
+    private boolean hasSlot;
+    private @Nullable CompactionTask task;
     private boolean isCancelled;
 
-    LogCompactor(PartitionLog log, Cleaner cleaner, Consumer<PartitionTask> self) {
+    LogCompactor(PartitionLog log, CompactionScheduler scheduler, Consumer<PartitionTask> mailbox) {
         this.log = log;
-        this.cleaner = cleaner;
-        this.self = self;
+        this.scheduler = scheduler;
+        this.mailbox = mailbox;
     }
 
     /// Whether a thread works on the log's files.
-    boolean isUnderWay() {
-        return state == State.WORKING;
+    boolean isRunning() {
+        return state == State.RUNNING;
     }
 
     /// Begins a pass, if one is due.
     ///
     /// @param committedEnd exclusive end of what may be compacted
-    /// @param mayForget whether every replica has the deletions that are in the log
-    void begin(long committedEnd, long wallMs, boolean mayForget) {
+    /// @param mayRemoveTombstones whether every replica has the deletions that are in the log
+    void begin(long committedEnd, long wallMs, boolean mayRemoveTombstones) {
         if (state != State.IDLE || isCancelled) {
             return;
         }
-        log.beginCompaction(committedEnd, wallMs, mayForget, this::takeTurn, new Pace())
-                .ifPresent(this::work);
-        giveBack();
+        log.beginCompaction(
+                        committedEnd,
+                        wallMs,
+                        mayRemoveTombstones,
+                        this::acquireSlot,
+                        new Throttle())
+                .ifPresent(this::runStep);
+        releaseUnusedSlot();
     }
 
-    private boolean takeTurn() {
-        hasTurn = hasTurn || cleaner.tryBegin(() -> self.accept(new PartitionTask.CleanerFree()));
-        state = hasTurn ? State.IDLE : State.QUEUED;
-        return hasTurn;
+    private boolean acquireSlot() {
+        hasSlot =
+                hasSlot
+                        || scheduler.tryAcquire(
+                                () -> mailbox.accept(new PartitionTask.CompactionSlot()));
+        state = hasSlot ? State.IDLE : State.QUEUED;
+        return hasSlot;
     }
 
     /// It was queued, and has the cleaner's turn now.
-    void cleanerFree() {
+    void onCompactionSlot() {
         state = State.IDLE;
-        hasTurn = true;
+        hasSlot = true;
     }
 
     /// Does not keep a turn that it has no use for.
-    void giveBack() {
-        if (hasTurn && state == State.IDLE) {
-            hasTurn = false;
-            cleaner.end();
+    void releaseUnusedSlot() {
+        if (hasSlot && state == State.IDLE) {
+            hasSlot = false;
+            scheduler.release();
         }
     }
 
-    private void work(CompactionRun next) {
-        run = next;
-        state = State.WORKING;
-        cleaner.execute(
+    private void runStep(CompactionTask next) {
+        task = next;
+        state = State.RUNNING;
+        scheduler.execute(
                 () -> {
                     try {
                         next.run();
                     } finally {
-                        self.accept(new PartitionTask.Compacted());
+                        mailbox.accept(new PartitionTask.CompactionStepDone());
                     }
                 });
     }
 
     /// A piece is done.
-    void ran() {
+    void onStepDone() {
         state = State.DONE;
         if (isCancelled) {
-            end();
+            finish();
         }
     }
 
     /// Takes the piece that is done, if there is one. Not while the log is being cut.
     ///
     /// @throws LogException the log failed
-    void goOn() {
-        var done = run;
+    void resume() {
+        var done = task;
         if (done == null || state != State.DONE) {
             return;
         }
-        var isToGoOn = false;
+        var hasMoreSteps = false;
         try {
-            isToGoOn = log.complete(done);
+            hasMoreSteps = log.complete(done);
         } finally {
-            if (!isToGoOn) {
-                end();
+            if (!hasMoreSteps) {
+                finish();
             }
         }
-        if (isToGoOn) {
-            work(done);
+        if (hasMoreSteps) {
+            runStep(done);
             return;
         }
         done.failure()
@@ -142,44 +150,44 @@ final class LogCompactor {
 
     /// The pass is over, or is given up with a segment that was ready: another piece lets go of
     /// what it holds.
-    private void end() {
-        var last = run;
-        run = null;
-        if (last == null || last.ready() == null) {
+    private void finish() {
+        var last = task;
+        task = null;
+        if (last == null || last.pendingSwap() == null) {
             state = State.IDLE;
-            giveBack();
+            releaseUnusedSlot();
             return;
         }
         last.cancel();
-        work(last);
+        runStep(last);
     }
 
     /// Begins nothing any more, and ends soon.
     void cancel() {
         isCancelled = true;
-        var present = run;
-        if (present != null) {
-            present.cancel();
+        var current = task;
+        if (current != null) {
+            current.cancel();
         }
         if (state == State.DONE) {
-            end();
+            finish();
         }
     }
 
-    /// Holds a pass back to [#BYTES_PER_S], in pauses that are worth a thread's sleep.
-    private static final class Pace implements IntConsumer {
+    /// Holds a pass back to [#BYTES_PER_SECOND], in pauses that are worth a thread's sleep.
+    private static final class Throttle implements IntConsumer {
 
         /// What a pass reads in a second at most, once for keys and once for records.
-        private static final long BYTES_PER_S = 128L << 20;
+        private static final long BYTES_PER_SECOND = 128L << 20;
 
-        private static final long PAUSE_NS_MIN = 5_000_000;
+        private static final long MIN_PAUSE_NS = 5_000_000;
 
         private long owedNs;
 
         @Override
         public void accept(int bytes) {
-            owedNs += bytes * 1_000_000_000L / BYTES_PER_S;
-            if (owedNs >= PAUSE_NS_MIN) {
+            owedNs += bytes * 1_000_000_000L / BYTES_PER_SECOND;
+            if (owedNs >= MIN_PAUSE_NS) {
                 LockSupport.parkNanos(owedNs);
                 owedNs = 0;
             }

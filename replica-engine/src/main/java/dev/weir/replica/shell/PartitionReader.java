@@ -9,10 +9,10 @@ import dev.weir.record.RecordFormatException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsListener;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.FetchVerdict;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.FetchDecision;
+import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaRole;
-import dev.weir.replica.core.ReplicaView;
+import dev.weir.replica.core.ReplicaStateSnapshot;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,18 +36,18 @@ final class PartitionReader {
 
     /// How often a fetch looks again for what is damaged here and nobody else gave out, with a
     /// pause between: another replica may be starting just now.
-    private static final int DAMAGE_LOOKS_MAX = 20;
+    private static final int MAX_CORRUPT_READ_ATTEMPTS = 20;
 
     private final PartitionLog log;
     private final Executor readers;
-    private final Executor later;
-    private final Supplier<ReplicaView> view;
-    private final Parking parking;
-    private final OtherCopies copies;
-    private final Consumer<LogException> onDamage;
+    private final Executor delayedExecutor;
+    private final Supplier<ReplicaStateSnapshot> view;
+    private final FetchParker parker;
+    private final RepairSource repairSource;
+    private final Consumer<LogException> onCorruption;
 
     /// Where a fetch waits.
-    interface Parking {
+    interface FetchParker {
 
         /// Lets it wait.
         ///
@@ -55,177 +55,181 @@ final class PartitionReader {
         boolean park(QueuedFetch fetch);
     }
 
-    /// @param copies serve what is damaged here
-    /// @param onDamage told of it
+    /// @param repairSource serve what is damaged here
+    /// @param onCorruption told of it
     PartitionReader(
             PartitionLog log,
-            PartitionThreads threads,
-            Supplier<ReplicaView> view,
-            Parking parking,
-            OtherCopies copies,
-            Consumer<LogException> onDamage) {
+            PartitionExecutors threads,
+            Supplier<ReplicaStateSnapshot> view,
+            FetchParker parker,
+            RepairSource repairSource,
+            Consumer<LogException> onCorruption) {
         this.log = log;
         this.readers = threads.readers();
-        this.later = threads.later();
+        this.delayedExecutor = threads.delayed();
         this.view = view;
-        this.parking = parking;
-        this.copies = copies;
-        this.onDamage = onDamage;
+        this.parker = parker;
+        this.repairSource = repairSource;
+        this.onCorruption = onCorruption;
     }
 
     /// Answers a fetch, or parks it.
     void fetch(QueuedFetch fetch) {
-        if (fetch.isOver()) {
+        if (fetch.isDone()) {
             return;
         }
-        var now = view.get();
+        var state = view.get();
         var command = fetch.command();
         try {
-            var verdict =
-                    now.admit(
+            var decision =
+                    state.checkFetch(
                             command.offset(),
                             command.leaderEpoch(),
-                            command.fromFollower(),
+                            command.allowFollower(),
                             log.logStartOffset());
-            answer(fetch, now, verdict);
+            applyDecision(fetch, state, decision);
         } catch (LogException e) {
-            fetch.answer(failed(command.offset(), e));
+            fetch.complete(toOutcome(command.offset(), e));
         }
     }
 
     /// Carries out what was decided about a fetch.
-    void answer(QueuedFetch fetch, ReplicaView now, FetchVerdict verdict) {
+    void applyDecision(QueuedFetch fetch, ReplicaStateSnapshot state, FetchDecision decision) {
         var command = fetch.command();
-        switch (verdict) {
-            case FetchVerdict.Read(long endOffset) -> read(fetch, now, endOffset, false);
-            case FetchVerdict.Wait _ when !command.waits() ->
-                    fetch.answer(
+        switch (decision) {
+            case FetchDecision.Read(long endOffset) -> read(fetch, state, endOffset, false);
+            case FetchDecision.Wait _ when !command.waitForData() ->
+                    fetch.complete(
                             new FetchOutcome.Data(
-                                    new EmptySlice(command.offset()),
-                                    now.highWatermark(),
-                                    startOffset(now),
-                                    now.role().leaderEpoch()));
-            case FetchVerdict.Wait _ -> {
-                if (!parking.park(fetch)) {
-                    fetch.answer(new FetchOutcome.Overloaded("partition queue"));
+                                    new EmptyLogSlice(command.offset()),
+                                    state.highWatermark(),
+                                    startOffset(state),
+                                    state.role().leaderEpoch()));
+            case FetchDecision.Wait _ -> {
+                if (!parker.park(fetch)) {
+                    fetch.complete(new FetchOutcome.Overloaded("partition queue"));
                 }
             }
-            case FetchVerdict.OutOfRange _ -> fetch.answer(outOfRange(fetch, now));
-            case FetchVerdict.Refused(var hint) -> fetch.answer(new FetchOutcome.Refused(hint));
-            case FetchVerdict.Overloaded _ ->
-                    fetch.answer(new FetchOutcome.Overloaded("waiting fetches"));
-            case FetchVerdict.Offline(String reason) ->
-                    fetch.answer(new FetchOutcome.LogDirOffline(reason));
-            case FetchVerdict.Closed _ -> fetch.answer(new FetchOutcome.Closed());
+            case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
+            case FetchDecision.Rejected(var hint) ->
+                    fetch.complete(new FetchOutcome.Rejected(hint));
+            case FetchDecision.Overloaded _ ->
+                    fetch.complete(new FetchOutcome.Overloaded("waiting fetches"));
+            case FetchDecision.Offline(String reason) ->
+                    fetch.complete(new FetchOutcome.LogDirOffline(reason));
+            case FetchDecision.Closed _ -> fetch.complete(new FetchOutcome.Closed());
         }
     }
 
-    private void read(QueuedFetch fetch, ReplicaView now, long endOffset, boolean mayBlock) {
+    private void read(
+            QueuedFetch fetch, ReplicaStateSnapshot state, long endOffset, boolean mayBlock) {
         var command = fetch.command();
-        if (command.offset() < startOffset(now)) {
+        if (command.offset() < startOffset(state)) {
             // It was deleted while the fetch waited.
-            fetch.answer(outOfRange(fetch, now));
+            fetch.complete(outOfRange(fetch, state));
             return;
         }
         try {
-            switch (log.read(command.offset(), command.bytesMax(), endOffset, mayBlock)) {
+            switch (log.read(command.offset(), command.maxBytes(), endOffset, mayBlock)) {
                 case ReadResult.Batches(var slice) ->
-                        fetch.answer(
+                        fetch.complete(
                                 new FetchOutcome.Data(
                                         slice,
                                         endOffset,
-                                        startOffset(now),
-                                        now.role().leaderEpoch()));
-                case ReadResult.Cold _ -> readCold(fetch, now, endOffset);
-                case ReadResult.OutOfRange _ -> fetch.answer(outOfRange(fetch, now));
+                                        startOffset(state),
+                                        state.role().leaderEpoch()));
+                case ReadResult.WouldBlock _ -> readCold(fetch, state, endOffset);
+                case ReadResult.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
             }
         } catch (LogException.CorruptLogException e) {
-            readElsewhere(fetch, now, endOffset, e);
+            readFromOtherReplica(fetch, state, endOffset, e);
         } catch (LogException e) {
-            fetch.answer(failed(command.offset(), e));
+            fetch.complete(toOutcome(command.offset(), e));
         } catch (RuntimeException | Error e) {
-            logDefect(e);
-            fetch.answer(new FetchOutcome.Failed());
+            logInternalError(e);
+            fetch.complete(new FetchOutcome.Failed());
         }
     }
 
     /// What is damaged here is no matter of the reader's while another replica has it.
-    private void readElsewhere(
+    private void readFromOtherReplica(
             QueuedFetch fetch,
-            ReplicaView now,
+            ReplicaStateSnapshot state,
             long endOffset,
-            LogException.CorruptLogException damage) {
-        onDamage.accept(damage);
+            LogException.CorruptLogException corruption) {
+        onCorruption.accept(corruption);
         var command = fetch.command();
-        if (command.fromFollower() && now.role() instanceof ReplicaRole.Follower) {
-            fetch.answer(new FetchOutcome.Refused(now.hint()));
+        if (command.allowFollower() && state.role() instanceof ReplicaRole.Follower) {
+            fetch.complete(new FetchOutcome.Rejected(state.leaderHint()));
             return;
         }
-        if (!copies.exist()) {
-            fetch.answer(failed(command.offset(), damage));
+        if (!repairSource.hasOtherReplicas()) {
+            fetch.complete(toOutcome(command.offset(), corruption));
             return;
         }
         var _ =
-                copies.read(command.offset(), command.bytesMax(), endOffset)
+                repairSource
+                        .read(command.offset(), command.maxBytes(), endOffset)
                         .whenComplete(
                                 (slice, failure) -> {
                                     if (failure == null) {
-                                        fetch.answer(
+                                        fetch.complete(
                                                 new FetchOutcome.Data(
                                                         slice,
                                                         endOffset,
-                                                        startOffset(now),
-                                                        now.role().leaderEpoch()));
-                                    } else if (fetch.meetDamage() >= DAMAGE_LOOKS_MAX) {
-                                        fetch.answer(failed(command.offset(), damage));
+                                                        startOffset(state),
+                                                        state.role().leaderEpoch()));
+                                    } else if (fetch.recordCorruptRead()
+                                            >= MAX_CORRUPT_READ_ATTEMPTS) {
+                                        fetch.complete(toOutcome(command.offset(), corruption));
                                     } else {
-                                        lookAgain(fetch);
+                                        retryLater(fetch);
                                     }
                                 });
     }
 
-    private void lookAgain(QueuedFetch fetch) {
-        later.execute(() -> onReader(fetch, () -> fetch(fetch)));
+    private void retryLater(QueuedFetch fetch) {
+        delayedExecutor.execute(() -> runOnReaderThread(fetch, () -> fetch(fetch)));
     }
 
     /// First offset that may be read.
-    private long startOffset(ReplicaView now) {
-        return now.startOffset(log.logStartOffset());
+    private long startOffset(ReplicaStateSnapshot state) {
+        return state.startOffset(log.logStartOffset());
     }
 
     /// Only who leads knows what is out of range; a follower's log may have been begun anew.
-    private FetchOutcome outOfRange(QueuedFetch fetch, ReplicaView now) {
-        if (now.role() instanceof ReplicaRole.Follower) {
-            return new FetchOutcome.Refused(now.hint());
+    private FetchOutcome outOfRange(QueuedFetch fetch, ReplicaStateSnapshot state) {
+        if (state.role() instanceof ReplicaRole.Follower) {
+            return new FetchOutcome.Rejected(state.leaderHint());
         }
         return new FetchOutcome.OffsetOutOfRange(
                 fetch.command().offset(),
-                startOffset(now),
-                now.highWatermark(),
-                now.role().leaderEpoch());
+                startOffset(state),
+                state.highWatermark(),
+                state.role().leaderEpoch());
     }
 
-    private void readCold(QueuedFetch fetch, ReplicaView now, long endOffset) {
-        onReader(fetch, () -> read(fetch, now, endOffset, true));
+    private void readCold(QueuedFetch fetch, ReplicaStateSnapshot state, long endOffset) {
+        runOnReaderThread(fetch, () -> read(fetch, state, endOffset, true));
     }
 
-    private void onReader(QueuedFetch fetch, Runnable work) {
+    private void runOnReaderThread(QueuedFetch fetch, Runnable work) {
         try {
             readers.execute(
                     () -> {
-                        if (!fetch.isOver()) {
+                        if (!fetch.isDone()) {
                             work.run();
                         }
                     });
         } catch (RejectedExecutionException _) {
-            fetch.answer(new FetchOutcome.Overloaded("cold reads"));
+            fetch.complete(new FetchOutcome.Overloaded("cold reads"));
         }
     }
 
-    private FetchOutcome failed(long offset, LogException failure) {
+    private FetchOutcome toOutcome(long offset, LogException failure) {
         return switch (failure) {
             case LogException.CorruptLogException e ->
-                    new FetchOutcome.Corrupt(offset, e.nextOffset(), damaged(e, e.actual()));
+                    new FetchOutcome.Corrupt(offset, e.nextOffset(), logCorruption(e, e.actual()));
             case LogException.LogClosedException _ -> new FetchOutcome.Closed();
             case LogException.DiskFullException e ->
                     new FetchOutcome.LogDirOffline(e.getMessage() + "");
@@ -235,7 +239,7 @@ final class PartitionReader {
                     new FetchOutcome.LogDirOffline(e.getMessage() + "");
             case LogException.MissingFileException e ->
                     new FetchOutcome.LogDirOffline(e.getMessage() + "");
-            case LogException.FailedBeforeException e ->
+            case LogException.PreviousFailureException e ->
                     new FetchOutcome.LogDirOffline(e.getMessage() + "");
             case LogException.DirectoryLockedException e ->
                     new FetchOutcome.LogDirOffline(e.getMessage() + "");
@@ -243,127 +247,130 @@ final class PartitionReader {
     }
 
     /// Who reads hears no name of a file; the node's log has it.
-    private String damaged(RuntimeException damage, String reason) {
+    private String logCorruption(RuntimeException corruption, String reason) {
         LOG.atError()
                 .addKeyValue("partition", log.partition())
-                .log("A stored batch is damaged and not served: {}", damage.getMessage());
+                .log("A stored batch is damaged and not served: {}", corruption.getMessage());
         return reason;
     }
 
-    private void logDefect(Throwable defect) {
+    private void logInternalError(Throwable error) {
         LOG.atError()
                 .addKeyValue("partition", log.partition())
-                .setCause(defect)
+                .setCause(error)
                 .log("A read failed");
     }
 
     /// Answers a question for an offset.
-    void listOffsets(
-            OffsetQuestion question, OptionalInt leaderEpoch, ListOffsetsListener listener) {
-        var now = view.get();
-        switch (now.admitQuestion(leaderEpoch)) {
-            case FetchVerdict.Refused(var hint) ->
-                    listener.onOutcome(new ListOffsetsOutcome.Refused(hint));
-            case FetchVerdict.Offline(String reason) ->
+    void listOffsets(OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener) {
+        var state = view.get();
+        switch (state.checkOffsetQuery(leaderEpoch)) {
+            case FetchDecision.Rejected(var hint) ->
+                    listener.onOutcome(new ListOffsetsOutcome.Rejected(hint));
+            case FetchDecision.Offline(String reason) ->
                     listener.onOutcome(new ListOffsetsOutcome.LogDirOffline(reason));
-            case FetchVerdict.Closed _ -> listener.onOutcome(new ListOffsetsOutcome.Closed());
-            case FetchVerdict.Read _,
-                    FetchVerdict.Wait _,
-                    FetchVerdict.OutOfRange _,
-                    FetchVerdict.Overloaded _ ->
-                    locate(question, now, listener);
+            case FetchDecision.Closed _ -> listener.onOutcome(new ListOffsetsOutcome.Closed());
+            case FetchDecision.Read _,
+                    FetchDecision.Wait _,
+                    FetchDecision.OutOfRange _,
+                    FetchDecision.Overloaded _ ->
+                    resolveOffset(query, state, listener);
         }
     }
 
-    private void locate(OffsetQuestion question, ReplicaView now, ListOffsetsListener listener) {
-        if (question instanceof OffsetQuestion.EndOfEpoch(int asked)) {
-            listener.onOutcome(endOfEpoch(asked, now));
+    private void resolveOffset(
+            OffsetQuery query, ReplicaStateSnapshot state, ListOffsetsListener listener) {
+        if (query instanceof OffsetQuery.EndOfEpoch(int epoch)) {
+            listener.onOutcome(endOfEpoch(epoch, state));
             return;
         }
-        if (!(question instanceof OffsetQuestion.Earliest) && !now.latestIsKnown()) {
+        if (!(query instanceof OffsetQuery.Earliest) && !state.isHighWatermarkCurrent()) {
             listener.onOutcome(
-                    now.role() instanceof ReplicaRole.Offline offline
+                    state.role() instanceof ReplicaRole.Offline offline
                             ? new ListOffsetsOutcome.LogDirOffline(offline.reason())
                             : new ListOffsetsOutcome.HighWatermarkNotReady());
             return;
         }
-        switch (question) {
-            case OffsetQuestion.Earliest _ ->
-                    listener.onOutcome(found(now, startOffset(now), OptionalLong.empty()));
-            case OffsetQuestion.Latest _, OffsetQuestion.EndOfEpoch _ ->
-                    listener.onOutcome(found(now, now.highWatermark(), OptionalLong.empty()));
-            case OffsetQuestion.AtTimestamp(long timestampMs) ->
-                    search(now, listener, times -> times.first(timestampMs));
-            case OffsetQuestion.Newest _ -> search(now, listener, TimeSearch::newest);
+        switch (query) {
+            case OffsetQuery.Earliest _ ->
+                    listener.onOutcome(found(state, startOffset(state), OptionalLong.empty()));
+            case OffsetQuery.Latest _, OffsetQuery.EndOfEpoch _ ->
+                    listener.onOutcome(found(state, state.highWatermark(), OptionalLong.empty()));
+            case OffsetQuery.ForTimestamp(long timestampMs) ->
+                    search(state, listener, times -> times.firstAtOrAfter(timestampMs));
+            case OffsetQuery.MaxTimestamp _ ->
+                    search(state, listener, TimestampSearch::maxTimestamp);
         }
     }
 
     /// An epoch that is this leader's, or was another's, and of which no record is left, ends where
     /// the log does: nobody has read more of it.
-    private ListOffsetsOutcome endOfEpoch(int asked, ReplicaView now) {
-        if (asked > now.role().leaderEpoch()) {
+    private ListOffsetsOutcome endOfEpoch(int epoch, ReplicaStateSnapshot state) {
+        if (epoch > state.role().leaderEpoch()) {
             return new ListOffsetsOutcome.Unknown();
         }
         // In this order: an epoch that begins meanwhile only makes the answer more exact.
         var endOffset = log.logEndOffset();
         var epochs = log.epochs();
         var end =
-                epochs.endOffsetFor(asked, endOffset)
+                epochs.endOffsetFor(epoch, endOffset)
                         .orElseGet(
-                                () -> new EpochEnd(epochs.latestEpoch().orElse(asked), endOffset));
+                                () -> new EpochEnd(epochs.latestEpoch().orElse(epoch), endOffset));
         return new ListOffsetsOutcome.Found(
                 end.endOffset(),
                 OptionalLong.empty(),
                 end.leaderEpoch(),
-                startOffset(now),
-                now.highWatermark());
+                startOffset(state),
+                state.highWatermark());
     }
 
     private void search(
-            ReplicaView now,
+            ReplicaStateSnapshot state,
             ListOffsetsListener listener,
-            Function<TimeSearch, Optional<TimeSearch.Hit>> search) {
+            Function<TimestampSearch, Optional<TimestampSearch.Hit>> search) {
         try {
-            readers.execute(() -> listener.onOutcome(searched(now, search)));
+            readers.execute(() -> listener.onOutcome(runSearch(state, search)));
         } catch (RejectedExecutionException _) {
             listener.onOutcome(new ListOffsetsOutcome.Overloaded("cold reads"));
         }
     }
 
-    private ListOffsetsOutcome searched(
-            ReplicaView now, Function<TimeSearch, Optional<TimeSearch.Hit>> search) {
+    private ListOffsetsOutcome runSearch(
+            ReplicaStateSnapshot state,
+            Function<TimestampSearch, Optional<TimestampSearch.Hit>> search) {
         try {
-            return search.apply(new TimeSearch(log, startOffset(now), now.highWatermark()))
-                    .map(hit -> found(now, hit.offset(), OptionalLong.of(hit.timestampMs())))
-                    .orElseGet(() -> found(now, now.highWatermark(), OptionalLong.empty()));
+            return search.apply(new TimestampSearch(log, startOffset(state), state.highWatermark()))
+                    .map(hit -> found(state, hit.offset(), OptionalLong.of(hit.timestampMs())))
+                    .orElseGet(() -> found(state, state.highWatermark(), OptionalLong.empty()));
         } catch (LogException.LogClosedException _) {
             return new ListOffsetsOutcome.Closed();
         } catch (LogException.CorruptLogException e) {
-            onDamage.accept(e);
-            return new ListOffsetsOutcome.Corrupt(damaged(e, e.actual()));
+            onCorruption.accept(e);
+            return new ListOffsetsOutcome.Corrupt(logCorruption(e, e.actual()));
         } catch (LogException.ResourcesExhaustedException _) {
             return new ListOffsetsOutcome.Overloaded("file descriptors or memory");
         } catch (RecordFormatException e) {
-            return new ListOffsetsOutcome.Corrupt(damaged(e, e.getMessage() + ""));
+            return new ListOffsetsOutcome.Corrupt(logCorruption(e, e.getMessage() + ""));
         } catch (LogException e) {
             return new ListOffsetsOutcome.LogDirOffline(e.getMessage() + "");
         } catch (RuntimeException | Error e) {
-            logDefect(e);
+            logInternalError(e);
             return new ListOffsetsOutcome.Failed();
         }
     }
 
-    private ListOffsetsOutcome found(ReplicaView now, long offset, OptionalLong timestampMs) {
+    private ListOffsetsOutcome found(
+            ReplicaStateSnapshot state, long offset, OptionalLong timestampMs) {
         return new ListOffsetsOutcome.Found(
                 offset,
                 timestampMs,
-                now.role().leaderEpoch(),
-                startOffset(now),
-                now.highWatermark());
+                state.role().leaderEpoch(),
+                startOffset(state),
+                state.highWatermark());
     }
 
     /// Whether a view belongs to a replica that leads and takes produces.
-    static boolean isLeading(ReplicaView view) {
+    static boolean isLeading(ReplicaStateSnapshot view) {
         return view.role() instanceof ReplicaRole.Leader && !view.closed();
     }
 }

@@ -3,8 +3,8 @@ package dev.weir.replica.shell;
 
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
+import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.ReadResult;
-import dev.weir.log.StartRecord;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaReport;
@@ -20,30 +20,31 @@ sealed interface PartitionTask {
 
     /// Somebody asks what the replica knows.
     ///
-    /// @param answer completed in the turn: what hangs on it goes on elsewhere
-    record Report(CompletableFuture<ReplicaReport> answer) implements PartitionTask {}
+    /// @param result completed in the turn: what hangs on it goes on elsewhere
+    record QueryReport(CompletableFuture<ReplicaReport> result) implements PartitionTask {}
 
     /// Somebody asks who writes here.
     ///
-    /// @param answer completed in the turn, as that of a [Report]
-    record Producers(CompletableFuture<List<ActiveProducer>> answer) implements PartitionTask {}
+    /// @param result completed in the turn, as that of a [QueryReport]
+    record QueryProducers(CompletableFuture<List<ActiveProducer>> result)
+            implements PartitionTask {}
 
     /// The metadata says something new of the partition.
     ///
     /// @param config the log's settings
-    record Follow(LogConfig config, ReplicaEvent.ImageChanged image) implements PartitionTask {}
+    record ApplyImage(LogConfig config, ReplicaEvent.ImageChanged image) implements PartitionTask {}
 
     /// What the topic does not keep any more may go.
     record Clean() implements PartitionTask {}
 
     /// The log start was written down, or not.
-    record StartWritten(StartRecord written) implements PartitionTask {}
+    record LogStartCheckpointed(LogStartCheckpoint checkpoint) implements PartitionTask {}
 
     /// A piece of a pass over the log is done.
-    record Compacted() implements PartitionTask {}
+    record CompactionStepDone() implements PartitionTask {}
 
     /// The cleaner, which was busy, has time for this log.
-    record CleanerFree() implements PartitionTask {}
+    record CompactionSlot() implements PartitionTask {}
 
     /// Delays an offset lookup for a pending flush; see [dev.weir.replica.core.FlushWaiters].
     ///
@@ -55,25 +56,26 @@ sealed interface PartitionTask {
     record FlushSlot() implements PartitionTask {}
 
     /// A flush has run.
-    record FlushRan(FlushTicket ticket) implements PartitionTask {}
+    record FlushCompleted(FlushTicket ticket) implements PartitionTask {}
 
     /// A truncation or reset is durable.
-    record CutDone(ReplicaEvent outcome) implements PartitionTask {}
+    record TruncationDone(ReplicaEvent outcome) implements PartitionTask {}
 
     /// A truncation or reset ended early.
-    record CutFailed(RuntimeException failure) implements PartitionTask {}
+    record TruncationFailed(RuntimeException failure) implements PartitionTask {}
 
     /// A feed may go on.
     ///
-    /// @param link the link admits pushes again; otherwise it is only the feed's turn again
-    record FeedResumed(PushFeed feed, boolean link) implements PartitionTask {}
+    /// @param linkWritable the link admits pushes again; otherwise it is only the feed's turn again
+    record PushResumed(FollowerPushStream stream, boolean linkWritable) implements PartitionTask {}
 
     /// A feed's cold read is done.
-    record FeedRead(PushFeed feed, ReadResult result) implements PartitionTask {}
+    record PushReadDone(FollowerPushStream stream, ReadResult result) implements PartitionTask {}
 
     /// A feed's cold read failed.
-    record FeedReadFailed(PushFeed feed, RuntimeException failure) implements PartitionTask {}
+    record PushReadFailed(FollowerPushStream stream, RuntimeException failure)
+            implements PartitionTask {}
 
     /// A feed cannot go on.
-    record FeedOver(PushFeed feed) implements PartitionTask {}
+    record PushEnded(FollowerPushStream stream) implements PartitionTask {}
 }

@@ -2,9 +2,9 @@
 package dev.weir.replica.shell;
 
 import dev.weir.log.LogSlice;
-import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.core.FetchTicket;
 
@@ -21,15 +21,15 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
 
     private static final Logger LOG = LoggerFactory.getLogger(QueuedFetch.class);
 
-    private final FetchCommand command;
+    private final FetchParams command;
     private final FetchListener listener;
     private final Runnable onCancel;
-    private final AtomicBoolean over = new AtomicBoolean();
-    private final AtomicInteger damagesMet = new AtomicInteger();
+    private final AtomicBoolean done = new AtomicBoolean();
+    private final AtomicInteger corruptReads = new AtomicInteger();
 
     /// @param onCancel takes it out of where it is parked; given this fetch
     QueuedFetch(
-            FetchCommand command,
+            FetchParams command,
             FetchListener listener,
             java.util.function.Consumer<QueuedFetch> onCancel) {
         this.command = command;
@@ -37,22 +37,22 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
         this.onCancel = () -> onCancel.accept(this);
     }
 
-    FetchCommand command() {
+    FetchParams command() {
         return command;
     }
 
     /// How often it has met damage, this time included.
-    int meetDamage() {
-        return damagesMet.incrementAndGet();
+    int recordCorruptRead() {
+        return corruptReads.incrementAndGet();
     }
 
-    boolean isOver() {
-        return over.get();
+    boolean isDone() {
+        return done.get();
     }
 
     @Override
     public boolean cancel() {
-        if (!over.compareAndSet(false, true)) {
+        if (!done.compareAndSet(false, true)) {
             return false;
         }
         onCancel.run();
@@ -60,9 +60,9 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
     }
 
     /// Answers, unless it was withdrawn; then what it holds is given back.
-    void answer(FetchOutcome outcome) {
-        if (!over.compareAndSet(false, true)) {
-            releaseOf(outcome);
+    void complete(FetchOutcome outcome) {
+        if (!done.compareAndSet(false, true)) {
+            releaseSlice(outcome);
             return;
         }
         try {
@@ -72,7 +72,7 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
         }
     }
 
-    private static void releaseOf(FetchOutcome outcome) {
+    private static void releaseSlice(FetchOutcome outcome) {
         if (outcome instanceof FetchOutcome.Data(LogSlice slice, _, _, _)) {
             slice.release();
         }

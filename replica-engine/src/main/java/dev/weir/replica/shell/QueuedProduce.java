@@ -3,11 +3,11 @@ package dev.weir.replica.shell;
 
 import dev.weir.record.RecordBatch;
 import dev.weir.record.TimestampType;
-import dev.weir.replica.ProduceCommand;
 import dev.weir.replica.ProduceListener;
+import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ProduceTicket;
-import dev.weir.replica.core.Receipt;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,9 +27,9 @@ final class QueuedProduce implements ProduceTicket {
     private @Nullable ByteBuffer batch;
     private final ProduceListener listener;
     private boolean released;
-    private boolean answered;
+    private boolean completed;
 
-    QueuedProduce(ProduceCommand command, ProduceListener listener) {
+    QueuedProduce(ProduceParams command, ProduceListener listener) {
         this.batch = command.batch();
         this.listener = listener;
     }
@@ -42,17 +42,18 @@ final class QueuedProduce implements ProduceTicket {
         return bytes;
     }
 
-    /// Makes the batch a LogAppendTime batch in place. Does nothing for [Receipt#NO_TIME].
+    /// Makes the batch a LogAppendTime batch in place. Does nothing for
+    /// [ProduceReceipt#NO_TIMESTAMP].
     void stampLogAppendTime(long timeMs) {
-        if (timeMs != Receipt.NO_TIME) {
+        if (timeMs != ProduceReceipt.NO_TIMESTAMP) {
             var bytes = batch();
             RecordBatch.at(bytes, bytes.position())
                     .stampMaxTimestamp(TimestampType.LOG_APPEND_TIME, timeMs);
         }
     }
 
-    boolean isAnswered() {
-        return answered;
+    boolean isCompleted() {
+        return completed;
     }
 
     /// Gives the bytes back, once.
@@ -70,11 +71,11 @@ final class QueuedProduce implements ProduceTicket {
     }
 
     /// Answers, once, and gives the bytes back if nobody needed them.
-    void answer(ProduceOutcome outcome) {
-        if (answered) {
+    void complete(ProduceOutcome outcome) {
+        if (completed) {
             throw new IllegalStateException("a produce was answered twice");
         }
-        answered = true;
+        completed = true;
         try {
             listener.onOutcome(outcome);
         } catch (RuntimeException e) {

@@ -3,8 +3,8 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.replica.clock.ClockWatch;
-import dev.weir.turns.NamedThreads;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.replica.clock.ClockMonitor;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,98 +34,117 @@ public final class DataDirectories implements AutoCloseable {
     private final DataDirectory main;
 
     /// With the main one, which is the first.
-    private final List<DataDirectory> open;
+    private final List<DataDirectory> directories;
 
-    private final FurtherDirectories.Offline offline;
-    private final KnownDirectories known;
+    private final ExtraDirectoryLoader.OfflineDirectories offline;
+    private final ExtraDirectoriesFile known;
     private final PartitionRegistry partitions;
-    private final NodeStart start;
+    private final NodeStorageStartupState startupState;
 
     private DataDirectories(
             int nodeId,
-            List<DataDirectory> open,
-            FurtherDirectories.Offline offline,
-            KnownDirectories known,
-            ConcurrentHashMap<TopicIdPartition, UUID> homes) {
-        this.main = open.getFirst();
-        this.open = List.copyOf(open);
+            List<DataDirectory> directories,
+            ExtraDirectoryLoader.OfflineDirectories offline,
+            ExtraDirectoriesFile known,
+            ConcurrentHashMap<TopicIdPartition, UUID> partitionDirectories) {
+        this.main = directories.getFirst();
+        this.directories = List.copyOf(directories);
         this.offline = offline;
         this.known = known;
-        start =
-                NodeStart.of(
-                        main.start(),
-                        open.stream().skip(1).map(DataDirectory::start).toList(),
+        startupState =
+                NodeStorageStartupState.of(
+                        main.startupState(),
+                        directories.stream().skip(1).map(DataDirectory::startupState).toList(),
                         offline.reasons().keySet());
         partitions =
-                start.directories().size() == 1
+                startupState.directories().size() == 1
                         ? main.partitions()
-                        : new SpreadPartitions(nodeId, registries(open), offline.reasons(), homes);
+                        : new MultiDirectoryPartitions(
+                                nodeId,
+                                registries(directories),
+                                offline.reasons(),
+                                partitionDirectories);
     }
 
-    private static Map<UUID, PartitionRegistry> registries(List<DataDirectory> open) {
+    private static Map<UUID, PartitionRegistry> registries(List<DataDirectory> directories) {
         var registries = new LinkedHashMap<UUID, PartitionRegistry>();
-        open.forEach(one -> registries.put(one.start().directoryId(), one.partitions()));
+        directories.forEach(
+                directory ->
+                        registries.put(
+                                directory.startupState().directoryId(), directory.partitions()));
         return registries;
     }
 
     /// Opens them.
     ///
     /// @param config of the main one; the further ones share its budgets
-    /// @param logDirs the further ones
+    /// @param extraDirs the further ones
     /// @throws StorageException the main one is not formatted or not this node's
     /// @throws LogException the main one cannot be used
     public static DataDirectories open(
             DataDirectoryConfig config,
-            List<Path> logDirs,
+            List<Path> extraDirs,
             DirectoryPorts ports,
             DirectoryOpener opener) {
-        var homes = new ConcurrentHashMap<TopicIdPartition, UUID>();
-        var shared = config.withBudgets(config.budgets().sharedBy(1 + logDirs.size()));
+        var partitionDirectories = new ConcurrentHashMap<TopicIdPartition, UUID>();
+        var shared = config.withBudgets(config.budgets().dividedAmong(1 + extraDirs.size()));
         var main =
                 opener.open(
                         shared,
                         new DirectoryPorts(
-                                ports.partitions(), ports.onFailed(), homes::containsKey),
+                                ports.partitions(),
+                                ports.onFailed(),
+                                partitionDirectories::containsKey),
                         UUID.randomUUID());
-        var open = new ArrayList<>(List.of(main));
+        var directories = new ArrayList<>(List.of(main));
         try {
-            var known = new KnownDirectories(main.disk(), main.path());
+            var known = new ExtraDirectoriesFile(main.disk(), main.path());
             Consumer<UUID> onFailed =
                     id -> {
                         ports.onFailed().accept(id);
-                        main.later(() -> known.failed(id));
+                        main.runInBackground(() -> known.markFailed(id));
                     };
-            var further =
-                    new FurtherDirectories(
+            var extra =
+                    new ExtraDirectoryLoader(
                             shared,
-                            new DirectoryPorts(ports.partitions(), onFailed, homes::containsKey),
+                            new DirectoryPorts(
+                                    ports.partitions(),
+                                    onFailed,
+                                    partitionDirectories::containsKey),
                             opener,
                             known,
                             main);
-            further.open(logDirs);
-            open.addAll(further.opened());
-            return new DataDirectories(config.nodeId(), open, further.offline(), known, homes);
+            extra.open(extraDirs);
+            directories.addAll(extra.opened());
+            return new DataDirectories(
+                    config.nodeId(), directories, extra.offline(), known, partitionDirectories);
         } catch (RuntimeException e) {
-            open.forEach(DataDirectory::close);
+            directories.forEach(DataDirectory::close);
             throw e;
         }
     }
 
     /// What the registration reports.
-    public NodeStart start() {
-        return start;
+    public NodeStorageStartupState startupState() {
+        return startupState;
     }
 
-    /// The registration that reported [#start] is confirmed, see [DataDirectory#registered].
-    public void registered(long metadataOffset) {
-        var further = new TreeMap<>(offline.paths());
-        open.stream().skip(1).forEach(one -> further.put(one.start().directoryId(), one.path()));
+    /// The registration that reported [#startupState] is confirmed, see
+    /// [DataDirectory#onRegistered].
+    public void onRegistered(long metadataOffset) {
+        var extra = new TreeMap<>(offline.paths());
+        directories.stream()
+                .skip(1)
+                .forEach(
+                        directory ->
+                                extra.put(
+                                        directory.startupState().directoryId(), directory.path()));
         try {
-            known.registered(further);
+            known.onRegistered(extra);
         } catch (LogException e) {
             LOG.error("The list of further directories is not written", e);
         }
-        open.forEach(one -> one.registered(metadataOffset));
+        directories.forEach(directory -> directory.onRegistered(metadataOffset));
     }
 
     /// Notes that [#partitions] reflect the image at `offset`. Strays are not removed before the
@@ -133,13 +152,16 @@ public final class DataDirectories implements AutoCloseable {
     ///
     /// @param metadataId the id of the metadata log
     /// @param onOrphansKnown runs on a background thread whenever [#orphans] may have changed
-    public void followed(UUID metadataId, long offset, Runnable onOrphansKnown) {
-        open.forEach(one -> one.followed(metadataId, offset, onOrphansKnown));
+    public void onImageApplied(UUID metadataId, long offset, Runnable onOrphansKnown) {
+        directories.forEach(
+                directory -> directory.onImageApplied(metadataId, offset, onOrphansKnown));
     }
 
     /// Returns the orphaned partitions of all open directories.
     public List<OrphanedPartition> orphans() {
-        return open.stream().flatMap(one -> one.strays().orphans().stream()).toList();
+        return directories.stream()
+                .flatMap(directory -> directory.strays().orphans().stream())
+                .toList();
     }
 
     /// Deletes every orphaned copy of a partition; a partition that is not orphaned is left alone.
@@ -147,7 +169,7 @@ public final class DataDirectories implements AutoCloseable {
     ///
     /// @throws LogException if a disk fails
     public void deleteOrphan(TopicIdPartition id) {
-        open.forEach(one -> one.strays().deleteOrphan(id));
+        directories.forEach(directory -> directory.strays().deleteOrphan(id));
     }
 
     /// The partitions of all.
@@ -161,48 +183,51 @@ public final class DataDirectories implements AutoCloseable {
     }
 
     /// Whether the node's clock may decide that something is old.
-    public ClockWatch clock() {
+    public ClockMonitor clock() {
         return main.clock();
     }
 
     /// Who is told of every flush that ended, in nanoseconds; must not block.
     public void observeFlushes(LongConsumer observer) {
-        open.forEach(one -> one.flushTimes().observe(observer));
+        directories.forEach(directory -> directory.flushTimes().observe(observer));
     }
 
     /// Age of the oldest flush under way, in milliseconds; 0 if there is none.
     public long oldestFlushMs() {
-        return open.stream().mapToLong(one -> one.flushTimes().oldestMs()).max().orElse(0);
+        return directories.stream()
+                .mapToLong(directory -> directory.flushTimes().oldestMs())
+                .max()
+                .orElse(0);
     }
 
     /// Files of logs that are open now.
     public int openFiles() {
-        return open.stream().mapToInt(DataDirectory::openFiles).sum();
+        return directories.stream().mapToInt(DataDirectory::openFiles).sum();
     }
 
     /// One for each directory that is open.
-    public List<Scrubber> scrubbers() {
-        return open.stream().map(DataDirectory::scrubber).toList();
+    public List<LogScrubber> scrubbers() {
+        return directories.stream().map(DataDirectory::scrubber).toList();
     }
 
     /// How often a replica gave up what it knew to be committed.
-    public long committedCuts() {
-        return open.stream().mapToLong(DataDirectory::committedCuts).sum();
+    public long committedTruncations() {
+        return directories.stream().mapToLong(DataDirectory::committedTruncations).sum();
     }
 
     /// Directories that failed or are not there.
-    public long failed() {
+    public long failedCount() {
         return (long) offline.reasons().size()
                 + offline.unknown()
-                + open.stream().filter(DataDirectory::failed).count();
+                + directories.stream().filter(DataDirectory::hasFailed).count();
     }
 
     /// Closes all at the same time, see [DataDirectory#close].
     @Override
     public void close() {
-        try (var threads = Executors.newThreadPerTaskExecutor(new NamedThreads("closing"))) {
-            open.stream()
-                    .map(one -> CompletableFuture.runAsync(one::close, threads))
+        try (var threads = Executors.newThreadPerTaskExecutor(new NamedThreadFactory("closing"))) {
+            directories.stream()
+                    .map(directory -> CompletableFuture.runAsync(directory::close, threads))
                     .toList()
                     .forEach(CompletableFuture::join);
         }

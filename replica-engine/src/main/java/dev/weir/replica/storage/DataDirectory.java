@@ -6,25 +6,25 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.CheckpointFile;
-import dev.weir.log.checkpoint.DirectoryIdentity;
-import dev.weir.log.checkpoint.FailedMarker;
+import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.RunningMarker;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
-import dev.weir.log.disk.RoomDisk;
-import dev.weir.log.segment.SegmentFileName;
-import dev.weir.replica.Cleaner;
+import dev.weir.log.disk.ReservedSpaceDisk;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.mailbox.OnDemandTask;
+import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.Clocks;
+import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
-import dev.weir.replica.clock.ClockWatch;
+import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
-import dev.weir.replica.shell.PartitionServices;
-import dev.weir.replica.shell.PartitionThreads;
-import dev.weir.replica.storage.DirectoryStart.LastStop;
-import dev.weir.turns.OnDemandTask;
-import dev.weir.turns.PeriodicTask;
+import dev.weir.replica.shell.PartitionContext;
+import dev.weir.replica.shell.PartitionExecutors;
+import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,11 +44,11 @@ import java.util.concurrent.atomic.LongAdder;
 
 /// The node's data directory, locked and open.
 ///
-/// Order of a start: [#open] → register with [#start] → [#registered] → feed [#partitions] with
-/// images at least as new as the registration, the first one whole → serve. Order of a stop: refuse
-/// new work → [#close].
+/// Order of a start: [#open] → register with [#startupState] → [#onRegistered] → feed [#partitions]
+/// with images at least as new as the registration, the first one whole → serve. Order of a stop:
+/// refuse new work → [#close].
 ///
-/// **Threading:** any thread; [#registered] and [#close] once.
+/// **Threading:** any thread; [#onRegistered] and [#close] once.
 public final class DataDirectory implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
@@ -67,44 +67,44 @@ public final class DataDirectory implements AutoCloseable {
     private static final long COMPACTION_LAG_CHECK_MS = 5_000;
 
     /// How old the time on disk may be that the next start compares its clock with.
-    private static final long KNOWN_TIME_MS = TimeUnit.MINUTES.toMillis(10);
+    private static final long CLOCK_CHECKPOINT_MS = TimeUnit.MINUTES.toMillis(10);
 
-    private static final long STRAYS_MS = TimeUnit.MINUTES.toMillis(10);
+    private static final long STRAY_CHECK_MS = TimeUnit.MINUTES.toMillis(10);
 
     /// What an empty directory may hold: what file systems put into their root, and what a format
     /// leaves that did not end.
-    private static final Set<String> OF_NOBODY =
-            Set.of("lost+found", DirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
+    private static final Set<String> IGNORED_ENTRIES =
+            Set.of("lost+found", LogDirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
 
-    private static final String KNOWN_TIME_FILE = "known-time";
+    private static final String CLOCK_CHECKPOINT_FILE = "known-time";
 
     /// The files that a directory has beside those of its partitions.
     private static final Set<String> OWN_FILES =
             Set.of(
-                    DirectoryIdentity.FILE,
+                    LogDirectoryIdentity.FILE,
                     RunningMarker.FILE,
-                    FailedMarker.FILE,
-                    FailedMarker.UNPROVEN,
+                    DiskFailureMarker.FILE,
+                    DiskFailureMarker.UNVERIFIED_FILE,
                     OffsetCheckpoint.HIGH_WATERMARK_FILE,
                     OffsetCheckpoint.RECOVERY_POINT_FILE,
-                    KnownDirectories.FILE,
+                    ExtraDirectoriesFile.FILE,
                     MetadataOrigin.FILE,
-                    KNOWN_TIME_FILE);
+                    CLOCK_CHECKPOINT_FILE);
 
     private final LogDirectory directory;
     private final RunningMarker marker;
     private final OffsetCheckpoint highWatermarks;
-    private final StorageThreads threads;
-    private final LocalPartitions partitions;
-    private final Strays strays;
-    private final Scrubber scrubber;
-    private volatile String lastDamage = "";
-    private final CheckpointFile knownTime;
-    private final ClockWatch clock;
-    private final DirectoryStart start;
+    private final StorageExecutors threads;
+    private final DirectoryPartitions partitions;
+    private final StrayPartitionTracker strays;
+    private final LogScrubber scrubber;
+    private volatile String lastCorruption = "";
+    private final CheckpointFile clockCheckpoint;
+    private final ClockMonitor clock;
+    private final DirectoryStartupState startupState;
     private final DirectoryPorts ports;
-    private final FlushTimes flushTimes = new FlushTimes();
-    private final LongAdder committedCuts = new LongAdder();
+    private final FlushLatencyTracker flushTimes = new FlushLatencyTracker();
+    private final LongAdder committedTruncations = new LongAdder();
     private final AtomicBoolean failed = new AtomicBoolean();
     private final OnDemandTask ticks;
     private final OnDemandTask checkpoints;
@@ -115,10 +115,10 @@ public final class DataDirectory implements AutoCloseable {
     private volatile Map<TopicIdPartition, Long> highWatermarksWritten = Map.of();
     private final AtomicBoolean confirmed = new AtomicBoolean();
     private volatile long registrationOffset;
-    private volatile long followedOffset;
+    private volatile long appliedOffset;
 
     private DataDirectory(
-            DataDirectoryConfig config, Environment environment, StorageThreads threads) {
+            DataDirectoryConfig config, Environment environment, StorageExecutors threads) {
         this.threads = threads;
         this.ports = environment.ports();
         directory =
@@ -130,52 +130,54 @@ public final class DataDirectory implements AutoCloseable {
                 new RunningMarker(
                         disk, config.path(), directory.directoryId(), environment.bootId());
         highWatermarks = OffsetCheckpoint.highWatermarks(disk, config.path());
-        start =
-                new DirectoryStart(
+        startupState =
+                new DirectoryStartupState(
                         environment.incarnation(),
                         directory.directoryId(),
-                        lastStop(marker),
-                        directory.isUnproven(),
+                        lastShutdown(marker),
+                        directory.isUnverified(),
                         marker.markStarted(environment.incarnation()));
-        knownTime = new CheckpointFile(disk, config.path(), KNOWN_TIME_FILE, "TIME", 1);
+        clockCheckpoint = new CheckpointFile(disk, config.path(), CLOCK_CHECKPOINT_FILE, "TIME", 1);
         clock =
-                new ClockWatch(
-                        readKnownTime(),
+                new ClockMonitor(
+                        readClockCheckpoint(),
                         environment.clocks().wallMs(),
                         environment.clocks()::monotonicMs);
-        var services =
-                new PartitionServices(
+        var context =
+                new PartitionContext(
                         new ReplicaIdentity(
-                                config.nodeId(), start.incarnation(), start.directoryId()),
-                        new PartitionThreads(
+                                config.nodeId(),
+                                startupState.incarnation(),
+                                startupState.directoryId()),
+                        new PartitionExecutors(
                                 threads.workers(),
                                 threads.readers(),
                                 threads.recovery(),
-                                new Cleaner(threads.cleaner())),
+                                new CompactionScheduler(threads.cleaner())),
                         new FlushScheduler(
                                 threads.flushes(),
                                 config.flushThreads(),
                                 flushTimes::run,
-                                directory::flushTogether),
+                                directory::groupFlush),
                         ports.partitions(),
                         this::onLogFailure,
-                        committedCuts::increment,
-                        environment.clocks().watchedBy(clock::mayExpire),
+                        committedTruncations::increment,
+                        environment.clocks().withExpiryGuard(clock::mayExpire),
                         ReplicaLimits.DEFAULT.withLagTime(config.replicaLagTimeMaxMs()),
-                        PartitionServices.MAILBOX_CAPACITY,
-                        config.batchBytesMax());
-        strays = new Strays(directory, services.clocks(), ports.inOtherDirectory());
+                        PartitionContext.MAILBOX_CAPACITY,
+                        config.maxBatchBytes());
+        strays = new StrayPartitionTracker(directory, context.clocks(), ports.inOtherDirectory());
         partitions =
-                new LocalPartitions(
+                new DirectoryPartitions(
                         directory,
-                        services,
+                        context,
                         threads.recovery(),
-                        highWatermarks.read().orNone(),
+                        highWatermarks.read().orEmpty(),
                         strays,
-                        this::partitionOpened);
+                        this::onPartitionOpened);
         scrubber =
-                new Scrubber(
-                        partitions::locals,
+                new LogScrubber(
+                        partitions::openPartitions,
                         this::onLogFailure,
                         environment.clocks()::monotonicMs,
                         config.scrubRate());
@@ -204,16 +206,16 @@ public final class DataDirectory implements AutoCloseable {
 
         /// Free bytes that records leave to the cluster's metadata, which halts the node below a
         /// lower mark and without which no topic could be deleted to free space.
-        private static final long ROOM_BYTES = 64L << 20;
+        private static final long RESERVED_BYTES = 64L << 20;
 
         static Environment ofThisMachine(DirectoryPorts ports, UUID incarnation) {
             return new Environment(
-                    new RoomDisk(
+                    new ReservedSpaceDisk(
                             new RealDisk(),
-                            ROOM_BYTES,
-                            SegmentFileName.LOG,
-                            SegmentFileName.PREPARED,
-                            SegmentFileName.CLEANED),
+                            RESERVED_BYTES,
+                            SegmentFileNames.LOG,
+                            SegmentFileNames.PREALLOCATED,
+                            SegmentFileNames.CLEANED),
                     BootId.ofThisMachine(),
                     Clocks.SYSTEM,
                     incarnation,
@@ -226,20 +228,21 @@ public final class DataDirectory implements AutoCloseable {
     /// @param metadata where the node's metadata are, which may be in it
     /// @throws StorageException.AlreadyFormatted if it has an identity
     /// @throws StorageException.NotEmpty if it holds anything else
-    public static void format(Path path, Path metadata, DirectoryIdentity identity) {
+    public static void format(Path path, Path metadata, LogDirectoryIdentity identity) {
         format(new RealDisk(), path, metadata, identity);
     }
 
-    public static void format(Disk disk, Path path, Path metadata, DirectoryIdentity identity) {
+    public static void format(Disk disk, Path path, Path metadata, LogDirectoryIdentity identity) {
         disk.createDirectories(path);
-        if (!(DirectoryIdentity.read(disk, path) instanceof DirectoryIdentity.Found.Missing)) {
+        if (!(LogDirectoryIdentity.read(disk, path)
+                instanceof LogDirectoryIdentity.ReadOutcome.Missing)) {
             throw new StorageException.AlreadyFormatted(path);
         }
-        var ofMetadata = metadata.toAbsolutePath().normalize();
+        var metadataPath = metadata.toAbsolutePath().normalize();
         for (var entry : disk.list(path)) {
             var name = String.valueOf(entry.getFileName());
-            if (!OF_NOBODY.contains(name)
-                    && !ofMetadata.startsWith(entry.toAbsolutePath().normalize())) {
+            if (!IGNORED_ENTRIES.contains(name)
+                    && !metadataPath.startsWith(entry.toAbsolutePath().normalize())) {
                 throw new StorageException.NotEmpty(path, name);
             }
         }
@@ -262,12 +265,12 @@ public final class DataDirectory implements AutoCloseable {
     ///
     /// @return empty if it is not formatted, or not even there
     /// @throws StorageException.CorruptIdentity it cannot be told
-    public static Optional<DirectoryIdentity> identityOf(Path path) {
-        return switch (DirectoryIdentity.read(new RealDisk(), path)) {
-            case DirectoryIdentity.Found.Present(var identity) -> Optional.of(identity);
-            case DirectoryIdentity.Found.Foreign(var identity, _) -> Optional.of(identity);
-            case DirectoryIdentity.Found.Missing _ -> Optional.empty();
-            case DirectoryIdentity.Found.Corrupt(var reason) ->
+    public static Optional<LogDirectoryIdentity> identityOf(Path path) {
+        return switch (LogDirectoryIdentity.read(new RealDisk(), path)) {
+            case LogDirectoryIdentity.ReadOutcome.Present(var identity) -> Optional.of(identity);
+            case LogDirectoryIdentity.ReadOutcome.Foreign(var identity, _) -> Optional.of(identity);
+            case LogDirectoryIdentity.ReadOutcome.Missing _ -> Optional.empty();
+            case LogDirectoryIdentity.ReadOutcome.Corrupt(var reason) ->
                     throw new StorageException.CorruptIdentity(path, reason);
         };
     }
@@ -285,7 +288,7 @@ public final class DataDirectory implements AutoCloseable {
 
     public static DataDirectory open(DataDirectoryConfig config, Environment environment) {
         checkIdentity(config, environment.disk());
-        var threads = StorageThreads.start(config);
+        var threads = StorageExecutors.start(config);
         try {
             var opened = new DataDirectory(config, environment, threads);
             opened.startTimers(config.retentionCheckMs());
@@ -299,24 +302,25 @@ public final class DataDirectory implements AutoCloseable {
 
     private static void checkIdentity(DataDirectoryConfig config, Disk disk) {
         var path = config.path();
-        switch (DirectoryIdentity.read(disk, path, config.clusterId(), config.nodeId())) {
-            case DirectoryIdentity.Found.Present _ -> {
+        switch (LogDirectoryIdentity.read(disk, path, config.clusterId(), config.nodeId())) {
+            case LogDirectoryIdentity.ReadOutcome.Present _ -> {
                 // It is ours.
             }
-            case DirectoryIdentity.Found.Missing _ -> throw new StorageException.NotFormatted(path);
-            case DirectoryIdentity.Found.Corrupt(String reason) ->
+            case LogDirectoryIdentity.ReadOutcome.Missing _ ->
+                    throw new StorageException.NotFormatted(path);
+            case LogDirectoryIdentity.ReadOutcome.Corrupt(String reason) ->
                     throw new StorageException.CorruptIdentity(path, reason);
-            case DirectoryIdentity.Found.Foreign(_, String reason) ->
+            case LogDirectoryIdentity.ReadOutcome.Foreign(_, String reason) ->
                     throw new StorageException.ForeignDirectory(reason);
         }
     }
 
-    private static LastStop lastStop(RunningMarker marker) {
-        return switch (marker.previousStop()) {
-            case NEVER_RAN -> LastStop.NEW;
-            case CLEAN -> LastStop.CLEAN;
-            case PROCESS_CRASH -> LastStop.PROCESS_CRASH;
-            case MACHINE_CRASH -> LastStop.SYSTEM_CRASH;
+    private static LastShutdown lastShutdown(RunningMarker marker) {
+        return switch (marker.previousShutdown()) {
+            case NEVER_RAN -> LastShutdown.NEW;
+            case CLEAN -> LastShutdown.CLEAN;
+            case PROCESS_CRASH -> LastShutdown.PROCESS_CRASH;
+            case MACHINE_CRASH -> LastShutdown.SYSTEM_CRASH;
         };
     }
 
@@ -331,27 +335,27 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Runs something on a thread that may wait for the disk. Not once it is closing.
-    void later(Runnable task) {
+    void runInBackground(Runnable task) {
         try {
-            threads.checkpoints().execute(() -> guarded(task));
+            threads.checkpoints().execute(() -> runGuarded(task));
         } catch (RejectedExecutionException closing) {
             LOG.debug("the data directory is closing", closing);
         }
     }
 
     /// What the registration reports.
-    public DirectoryStart start() {
-        return start;
+    public DirectoryStartupState startupState() {
+        return startupState;
     }
 
-    /// The registration that reported [#start] is confirmed: a crash from now on is another one.
-    /// Durable on return, unless the directory failed: nothing is appended to it any more then, so
-    /// that what the marker said before holds.
+    /// The registration that reported [#startupState] is confirmed: a crash from now on is another
+    /// one. Durable on return, unless the directory failed: nothing is appended to it any more
+    /// then, so that what the marker said before holds.
     ///
     /// @param metadataOffset of the registration: no image below it is taken
-    public void registered(long metadataOffset) {
+    public void onRegistered(long metadataOffset) {
         try {
-            marker.markRunning(start.incarnation());
+            marker.markRunning(startupState.incarnation());
             confirmed.set(true);
         } catch (LogException e) {
             if (directory.failure().isEmpty()) {
@@ -360,21 +364,21 @@ public final class DataDirectory implements AutoCloseable {
             onLogFailure(e);
         }
         registrationOffset = metadataOffset;
-        partitions.registered(metadataOffset);
+        partitions.onRegistered(metadataOffset);
     }
 
     /// Notes that [#partitions] reflect an image. Records the directory's [MetadataOrigin] in the
     /// background if it has changed.
     ///
-    /// @param onRecorded runs after that, when [Strays#orphans] is up to date
-    void followed(UUID metadataId, long offset, Runnable onRecorded) {
-        followedOffset = offset;
+    /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
+    void onImageApplied(UUID metadataId, long offset, Runnable onRecorded) {
+        appliedOffset = offset;
         if (!failed.get() && strays.isOriginOutdated()) {
-            later(
+            runInBackground(
                     () -> {
                         try {
                             strays.recordOrigin(
-                                    metadataId, registrationOffset, () -> followedOffset);
+                                    metadataId, registrationOffset, () -> appliedOffset);
                         } catch (LogException.DiskFullException e) {
                             LOG.debug(
                                     "No space for the metadata origin; the next image retries", e);
@@ -385,7 +389,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    Strays strays() {
+    StrayPartitionTracker strays() {
         return strays;
     }
 
@@ -400,12 +404,12 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Whether the node's clock may decide that something is old.
-    public ClockWatch clock() {
+    public ClockMonitor clock() {
         return clock;
     }
 
     /// How long its flushes take.
-    public FlushTimes flushTimes() {
+    public FlushLatencyTracker flushTimes() {
         return flushTimes;
     }
 
@@ -415,35 +419,35 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Looks at what lies still, and mends it.
-    public Scrubber scrubber() {
+    public LogScrubber scrubber() {
         return scrubber;
     }
 
     /// How often a replica gave up what it knew to be committed.
-    public long committedCuts() {
-        return committedCuts.sum();
+    public long committedTruncations() {
+        return committedTruncations.sum();
     }
 
     /// Whether the directory failed: nothing is acknowledged from it any more.
-    public boolean failed() {
+    public boolean hasFailed() {
         return failed.get();
     }
 
     private void onLogFailure(LogException failure) {
         if (failure instanceof LogException.CorruptLogException) {
-            var damage = failure.getMessage() + "";
-            if (!damage.equals(lastDamage)) {
+            var message = failure.getMessage() + "";
+            if (!message.equals(lastCorruption)) {
                 // Readers come to it again and again until it is mended.
-                lastDamage = damage;
-                LOG.warn("Damage was found in a log: {}", damage);
+                lastCorruption = message;
+                LOG.warn("Damage was found in a log: {}", message);
             }
             scrubber.wake();
             return;
         }
         var first = directory.failure();
         if (first.isPresent() && failed.compareAndSet(false, true)) {
-            partitions.directoryFailed(first.get().getMessage() + "");
-            ports.onFailed().accept(start.directoryId());
+            partitions.onDirectoryFailed(first.get().getMessage() + "");
+            ports.onFailed().accept(startupState.directoryId());
         } else if (first.isEmpty()) {
             LOG.warn("A log of the data directory failed", failure);
         }
@@ -452,12 +456,12 @@ public final class DataDirectory implements AutoCloseable {
     private void startTimers(long retentionCheckMs) {
         checkpoints.wake();
         scrubber.start();
-        every(REOPEN_MS, "partitions to open again", partitions::reopen);
-        every(FILE_CHECK_MS, "check of segment files", this::checkFiles);
-        every(retentionCheckMs, "retention", partitions::clean);
-        every(COMPACTION_LAG_CHECK_MS, "compaction lag", partitions::checkCompactionLag);
-        every(KNOWN_TIME_MS, "known time", this::writeKnownTime);
-        every(STRAYS_MS, "removal of strays", partitions::removeStrays);
+        schedule(REOPEN_MS, "partitions to open again", partitions::reopen);
+        schedule(FILE_CHECK_MS, "check of segment files", this::checkFiles);
+        schedule(retentionCheckMs, "retention", partitions::clean);
+        schedule(COMPACTION_LAG_CHECK_MS, "compaction lag", partitions::checkCompactionLag);
+        schedule(CLOCK_CHECKPOINT_MS, "known time", this::writeClockCheckpoint);
+        schedule(STRAY_CHECK_MS, "removal of strays", partitions::removeStrays);
     }
 
     private void checkFiles() {
@@ -465,29 +469,30 @@ public final class DataDirectory implements AutoCloseable {
             partitions.repairs().checkFiles();
         }
         // Compaction marks the corruption that it finds, but reports it to no one.
-        if (scrubber.damagedPartitions() > 0) {
+        if (scrubber.corruptPartitions() > 0) {
             scrubber.wake();
         }
     }
 
-    private void every(long periodMs, String name, Runnable task) {
-        var _ = PeriodicTask.start(threads.checkpoints(), periodMs, name, () -> guarded(task));
+    private void schedule(long periodMs, String name, Runnable task) {
+        var _ = PeriodicTask.start(threads.checkpoints(), periodMs, name, () -> runGuarded(task));
     }
 
     /// A damaged file is as good as none: the clock is believed.
-    private OptionalLong readKnownTime() {
-        return knownTime.read() instanceof CheckpointFile.Content.Present(_, var payload)
+    private OptionalLong readClockCheckpoint() {
+        return clockCheckpoint.read() instanceof CheckpointFile.ReadOutcome.Present(_, var payload)
                         && payload.remaining() >= Long.BYTES
                 ? OptionalLong.of(payload.getLong())
                 : OptionalLong.empty();
     }
 
-    private void writeKnownTime() {
+    private void writeClockCheckpoint() {
         clock.mayExpire();
-        knownTime.write(ByteBuffer.allocate(Long.BYTES).putLong(clock.knownWallMs()).array());
+        clockCheckpoint.write(
+                ByteBuffer.allocate(Long.BYTES).putLong(clock.trustedWallMs()).array());
     }
 
-    private void guarded(Runnable task) {
+    private void runGuarded(Runnable task) {
         try {
             task.run();
         } catch (LogException e) {
@@ -495,7 +500,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private void partitionOpened() {
+    private void onPartitionOpened() {
         ticks.wake();
         checkpoints.wake();
     }
@@ -503,15 +508,15 @@ public final class DataDirectory implements AutoCloseable {
     private void checkpoint() {
         // What a removal leaves is written by a round that began after it.
         isCheckpointed = partitions.isEmpty();
-        guarded(directory::checkpoint);
-        guarded(this::checkpointHighWatermarks);
+        runGuarded(directory::checkpoint);
+        runGuarded(this::checkpointHighWatermarks);
     }
 
     private void checkpointHighWatermarks() {
-        var now = partitions.highWatermarks();
-        if (!failed.get() && !now.equals(highWatermarksWritten)) {
-            highWatermarks.write(now);
-            highWatermarksWritten = now;
+        var current = partitions.highWatermarks();
+        if (!failed.get() && !current.equals(highWatermarksWritten)) {
+            highWatermarks.write(current);
+            highWatermarksWritten = current;
         }
     }
 
@@ -525,8 +530,9 @@ public final class DataDirectory implements AutoCloseable {
         threads.stopTimers();
         partitions.repairs().close();
         var clean =
-                PartitionShutdown.await("partitions to finish opening", partitions.endResting());
-        var open = partitions.locals();
+                PartitionShutdown.await(
+                        "partitions to finish opening", partitions.closeLazyPartitions());
+        var open = partitions.openPartitions();
         clean &= PartitionShutdown.close(open, threads.recovery());
         clean &= !partitions.hasOffline();
         clean &= open.stream().allMatch(partition -> partition.log().failure().isEmpty());
@@ -538,11 +544,11 @@ public final class DataDirectory implements AutoCloseable {
         try {
             checkpointHighWatermarks();
             if (confirmed.get() && !failed.get()) {
-                writeKnownTime();
+                writeClockCheckpoint();
             }
             // A flush of the logs' closing may have been the first to fail: nobody told us.
             if (clean && directory.failure().isEmpty()) {
-                marker.markClean(start.incarnation());
+                marker.markClean(startupState.incarnation());
             }
         } catch (LogException e) {
             LOG.error("The data directory could not be closed in order", e);

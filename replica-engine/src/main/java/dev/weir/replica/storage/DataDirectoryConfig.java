@@ -3,7 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.replica.core.ReplicaLimits;
-import dev.weir.replica.shell.PartitionServices;
+import dev.weir.replica.shell.PartitionContext;
 
 import java.nio.file.Path;
 import java.util.UUID;
@@ -18,7 +18,7 @@ import java.util.UUID;
 /// @param readerThreads threads for reads that may wait for the disk
 /// @param flushThreads flushes that run at the same time
 /// @param recoveryThreads partitions opened at the same time
-/// @param batchBytesMax largest batch taken from clients, in bytes
+/// @param maxBatchBytes largest batch taken from clients, in bytes
 /// @param replicaLagTimeMaxMs how long a follower may be behind and stay in the ISR
 /// @param retentionCheckMs between two looks for segments that topics do not keep any more
 /// @param budgets of its logs
@@ -31,11 +31,11 @@ public record DataDirectoryConfig(
         int readerThreads,
         int flushThreads,
         int recoveryThreads,
-        int batchBytesMax,
+        int maxBatchBytes,
         long replicaLagTimeMaxMs,
         long retentionCheckMs,
         LogDirectoryConfig budgets,
-        Scrubber.Rate scrubRate) {
+        LogScrubber.Rate scrubRate) {
 
     private static final long RETENTION_CHECK_MS = 60_000;
 
@@ -43,8 +43,8 @@ public record DataDirectoryConfig(
         if (workerThreads < 1 || readerThreads < 1 || flushThreads < 1 || recoveryThreads < 1) {
             throw new IllegalArgumentException("thread counts must be at least 1");
         }
-        if (batchBytesMax < 1) {
-            throw new IllegalArgumentException("batchBytesMax " + batchBytesMax + " < 1");
+        if (maxBatchBytes < 1) {
+            throw new IllegalArgumentException("batchBytesMax " + maxBatchBytes + " < 1");
         }
     }
 
@@ -59,20 +59,20 @@ public record DataDirectoryConfig(
                 2,
                 2,
                 Math.max(2, processors),
-                PartitionServices.BATCH_BYTES_MAX,
-                ReplicaLimits.LAG_TIME_MAX_MS,
+                PartitionContext.MAX_BATCH_BYTES,
+                ReplicaLimits.DEFAULT_LAG_TIME_MAX_MS,
                 RETENTION_CHECK_MS,
                 LogDirectoryConfig.DEFAULT,
-                Scrubber.Rate.DEFAULT);
+                LogScrubber.Rate.DEFAULT);
     }
 
     /// The same with other budgets.
-    DataDirectoryConfig withBudgets(LogDirectoryConfig others) {
-        return with(path, others);
+    DataDirectoryConfig withBudgets(LogDirectoryConfig newBudgets) {
+        return with(path, newBudgets);
     }
 
     /// The same for another directory of the node.
-    DataDirectoryConfig at(Path other) {
+    DataDirectoryConfig withPath(Path other) {
         return with(other, budgets);
     }
 
@@ -85,7 +85,7 @@ public record DataDirectoryConfig(
                 readerThreads,
                 flushThreads,
                 recoveryThreads,
-                batchBytesMax,
+                maxBatchBytes,
                 replicaLagTimeMaxMs,
                 retentionCheckMs,
                 nextBudgets,

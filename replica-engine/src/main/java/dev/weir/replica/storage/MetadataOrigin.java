@@ -26,7 +26,7 @@ record MetadataOrigin(UUID metadataId, long offset, Set<TopicIdPartition> orphan
 
     /// Returns the origin, or empty if the file is missing or corrupt. Blocks on the disk.
     static Optional<MetadataOrigin> read(LogDirectory directory) {
-        if (!(file(directory).read() instanceof CheckpointFile.Content.Present(_, var payload))
+        if (!(file(directory).read() instanceof CheckpointFile.ReadOutcome.Present(_, var payload))
                 || payload.remaining() < HEADER_BYTES
                 || (payload.remaining() - HEADER_BYTES) % ORPHAN_BYTES != 0) {
             return Optional.empty();

@@ -2,20 +2,20 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsListener;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
-import dev.weir.replica.ProduceCommand;
 import dev.weir.replica.ProduceListener;
-import dev.weir.replica.core.Assignment;
+import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.OffsetContent;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaReport;
 import dev.weir.replica.core.ReplicaRole;
@@ -31,16 +31,17 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// @param reason for people
 /// @param isLost whether files of the log are missing or corrupt
-record OfflinePartition(TopicIdPartition id, Assignment assignment, String reason, boolean isLost)
+record OfflinePartition(
+        TopicIdPartition id, PartitionAssignment assignment, String reason, boolean isLost)
         implements Partition {
 
-    private static final PendingFetch OVER = () -> false;
+    private static final PendingFetch COMPLETED = () -> false;
 
-    OfflinePartition(TopicIdPartition id, Assignment assignment, String reason) {
+    OfflinePartition(TopicIdPartition id, PartitionAssignment assignment, String reason) {
         this(id, assignment, reason, false);
     }
 
-    OfflinePartition with(Assignment next) {
+    OfflinePartition with(PartitionAssignment next) {
         return new OfflinePartition(id, next, reason, isLost);
     }
 
@@ -50,20 +51,20 @@ record OfflinePartition(TopicIdPartition id, Assignment assignment, String reaso
     }
 
     @Override
-    public void produce(ProduceCommand command, ProduceListener listener) {
+    public void produce(ProduceParams command, ProduceListener listener) {
         listener.onBatchReleased();
         listener.onOutcome(new ProduceOutcome.LogDirOffline(reason, false));
     }
 
     @Override
-    public PendingFetch fetch(FetchCommand command, FetchListener listener) {
+    public PendingFetch fetch(FetchParams command, FetchListener listener) {
         listener.onOutcome(new FetchOutcome.LogDirOffline(reason));
-        return OVER;
+        return COMPLETED;
     }
 
     @Override
     public void listOffsets(
-            OffsetQuestion question, OptionalInt leaderEpoch, ListOffsetsListener listener) {
+            OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener) {
         listener.onOutcome(new ListOffsetsOutcome.LogDirOffline(reason));
     }
 
@@ -77,8 +78,8 @@ record OfflinePartition(TopicIdPartition id, Assignment assignment, String reaso
     }
 
     @Override
-    public CompletableFuture<OffsetContent> contentAt(long offset) {
-        return CompletableFuture.completedFuture(new OffsetContent.Unreadable());
+    public CompletableFuture<OffsetInspection> contentAt(long offset) {
+        return CompletableFuture.completedFuture(new OffsetInspection.Unreadable());
     }
 
     @Override

@@ -37,7 +37,7 @@ public interface PartitionRegistry {
 
     /// Records that a directory had an I/O error in an earlier run, which it could not record then.
     /// Must be called before the first [#apply]. Durable on return; waits for the disk.
-    default void markUnproven(UUID directoryId) {
+    default void markUnverified(UUID directoryId) {
         throw new UnsupportedOperationException("these partitions are in no data directory");
     }
 }

@@ -27,7 +27,7 @@ final class PartitionShutdown {
 
     private static final long DISK_TIMEOUT_MS = 10_000;
     private static final long REPLICA_TIMEOUT_MS = 1_000;
-    private static final int LISTED_MAX = 5;
+    private static final int MAX_LISTED = 5;
 
     private PartitionShutdown() {}
 
@@ -46,7 +46,8 @@ final class PartitionShutdown {
                         .map(
                                 partition ->
                                         CompletableFuture.runAsync(
-                                                () -> LogRepairs.closeLog(partition.log()), disk))
+                                                () -> LogRepairManager.closeLog(partition.log()),
+                                                disk))
                         .toList();
         return await("logs to be flushed and closed", closing) && clean;
     }
@@ -71,7 +72,7 @@ final class PartitionShutdown {
                                 + " retry: {}",
                         waitedMs,
                         pending.size(),
-                        pending.stream().limit(LISTED_MAX).map(PartitionShutdown::cause).toList());
+                        pending.stream().limit(MAX_LISTED).map(PartitionShutdown::cause).toList());
                 return;
             }
         }

@@ -3,7 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.replica.core.Assignment;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 
 /// One difference between two metadata images, for a partition that this node has a copy of.
@@ -15,7 +15,10 @@ public sealed interface ReplicaChange {
     /// The partition is this node's, new or changed in any way. Applying the same one twice changes
     /// nothing.
     record Assigned(
-            TopicIdPartition id, Assignment assignment, PartitionConfig config, LogConfig logConfig)
+            TopicIdPartition id,
+            PartitionAssignment assignment,
+            PartitionConfig config,
+            LogConfig logConfig)
             implements ReplicaChange {}
 
     /// The partition is no longer this node's: its topic was deleted or it moved away. Its files

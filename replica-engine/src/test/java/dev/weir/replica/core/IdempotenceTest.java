@@ -17,7 +17,7 @@ class IdempotenceTest {
     private final ReplicaHarness replica = leading();
 
     @Test
-    void aDuplicateIsAnsweredWithTheFirstOffsetAndAppendsNothing() {
+    void duplicateReturnsOriginalOffsetWithoutAppending() {
         replica.produce("a", sequenced(PID, 0, 0, 3), Acks.ALL);
         replica.produce("b", sequenced(PID, 0, 3, 1), Acks.ALL);
         replica.flush();
@@ -31,26 +31,26 @@ class IdempotenceTest {
     }
 
     @Test
-    void aDuplicateIsNotAnsweredBeforeTheHighWatermarkHasPassedTheBatch() {
+    void duplicateWaitsForHighWatermark() {
         replica.produce("a", sequenced(PID, 0, 0, 3), Acks.ALL);
 
         replica.produce("again", sequenced(PID, 0, 0, 3), Acks.ALL);
 
-        assertThat(replica.answers).isEmpty();
+        assertThat(replica.outcomes).isEmpty();
         replica.flush();
         assertThat(replica.receipt("again").durability()).isEqualTo(Durability.FSYNC);
         assertThat(replica.receipt("a").baseOffset()).isZero();
     }
 
     @Test
-    void aDuplicateOfABatchThatIsNotYetWrittenIsRecognised() {
+    void detectsDuplicateOfUnwrittenBatch() {
         replica.holdAppends = true;
         replica.produce("a", sequenced(PID, 0, 0, 3), Acks.LEADER);
 
         replica.produce("again", sequenced(PID, 0, 0, 3), Acks.LEADER);
         replica.produce("b", sequenced(PID, 0, 3, 1), Acks.LEADER);
 
-        assertThat(replica.answers).isEmpty();
+        assertThat(replica.outcomes).isEmpty();
         replica.completeAppends();
         assertThat(replica.receipt("again").baseOffset()).isZero();
         assertThat(replica.receipt("again").duplicate()).isTrue();
@@ -59,14 +59,14 @@ class IdempotenceTest {
     }
 
     @Test
-    void aDuplicateOfABatchThatFoundNoSpaceIsRefusedWithIt() {
+    void duplicateOfRejectedAppendIsRejected() {
         replica.holdAppends = true;
         replica.produce("a", sequenced(PID, 0, 0, 3), Acks.ALL);
         replica.produce("again", sequenced(PID, 0, 0, 3), Acks.ALL);
 
-        replica.step(new ReplicaEvent.AppendRefused("no room"));
+        replica.step(new ReplicaEvent.AppendRejected("no room"));
 
-        assertThat(replica.answer("again")).contains(new ProduceOutcome.LogDirFull("no room"));
+        assertThat(replica.outcome("again")).contains(new ProduceOutcome.LogDirFull("no room"));
         replica.holdAppends = false;
         replica.appends.clear();
         replica.produce("retry", sequenced(PID, 0, 0, 3), Acks.LEADER);
@@ -74,24 +74,24 @@ class IdempotenceTest {
     }
 
     @Test
-    void refusesAGapAlsoInTheFirstBatchAndAlsoBehindAnUnwrittenOne() {
+    void rejectsSequenceGaps() {
         replica.produce("first", sequenced(PID, 0, 1, 1), Acks.ALL);
-        assertThat(replica.answer("first")).contains(new ProduceOutcome.UnknownProducerId(PID));
+        assertThat(replica.outcome("first")).contains(new ProduceOutcome.UnknownProducerId(PID));
 
         replica.holdAppends = true;
         replica.produce("a", sequenced(PID, 0, 0, 1), Acks.ALL);
         replica.produce("gap", sequenced(PID, 0, 2, 1), Acks.ALL);
 
-        assertThat(replica.answer("gap"))
+        assertThat(replica.outcome("gap"))
                 .contains(new ProduceOutcome.OutOfOrderSequence(PID, 1, 2));
         replica.completeAppends();
         replica.produce("gap2", sequenced(PID, 0, 5, 1), Acks.ALL);
-        assertThat(replica.answer("gap2"))
+        assertThat(replica.outcome("gap2"))
                 .contains(new ProduceOutcome.OutOfOrderSequence(PID, 1, 5));
     }
 
     @Test
-    void refusesAnOlderEpochAndLetsANewerOneBeginAtZero() {
+    void fencesOlderEpochAndStartsNewerAtZero() {
         replica.produce("a", sequenced(PID, 3, 0, 1), Acks.LEADER);
 
         replica.produce("old", sequenced(PID, 2, 1, 1), Acks.LEADER);
@@ -99,35 +99,36 @@ class IdempotenceTest {
         replica.produce("new", sequenced(PID, 4, 0, 1), Acks.LEADER);
         replica.produce("fenced", sequenced(PID, 3, 1, 1), Acks.LEADER);
 
-        assertThat(replica.answer("old")).contains(new ProduceOutcome.ProducerFenced(PID, 3, 2));
-        assertThat(replica.answer("gap"))
+        assertThat(replica.outcome("old")).contains(new ProduceOutcome.ProducerFenced(PID, 3, 2));
+        assertThat(replica.outcome("gap"))
                 .contains(new ProduceOutcome.OutOfOrderSequence(PID, 0, 1));
         assertThat(replica.receipt("new").baseOffset()).isEqualTo(1);
-        assertThat(replica.answer("fenced")).contains(new ProduceOutcome.ProducerFenced(PID, 4, 3));
+        assertThat(replica.outcome("fenced"))
+                .contains(new ProduceOutcome.ProducerFenced(PID, 4, 3));
     }
 
     @Test
-    void aNewerEpochFencesTheOlderBeforeItsBatchIsWritten() {
+    void newerEpochFencesOlderBeforeAppendCompletes() {
         replica.holdAppends = true;
         replica.produce("new", sequenced(PID, 4, 0, 1), Acks.LEADER);
 
         replica.produce("old", sequenced(PID, 3, 0, 1), Acks.LEADER);
         replica.produce("gap", sequenced(PID, 5, 1, 1), Acks.LEADER);
 
-        assertThat(replica.answer("old")).contains(new ProduceOutcome.ProducerFenced(PID, 4, 3));
-        assertThat(replica.answer("gap"))
+        assertThat(replica.outcome("old")).contains(new ProduceOutcome.ProducerFenced(PID, 4, 3));
+        assertThat(replica.outcome("gap"))
                 .contains(new ProduceOutcome.OutOfOrderSequence(PID, 0, 1));
     }
 
     @Test
-    void anIdleProducerIsForgottenAfterADayAndMustTakeANewEpoch() {
+    void idleProducerExpiresAfterOneDay() {
         replica.produce("a", sequenced(PID, 0, 0, 1), Acks.LEADER);
         replica.wallMs += TimeUnit.HOURS.toMillis(24);
 
         replica.produce("late", sequenced(PID, 0, 1, 1), Acks.LEADER);
         replica.produce("new", sequenced(PID, 1, 0, 1), Acks.LEADER);
 
-        assertThat(replica.answer("late")).contains(new ProduceOutcome.UnknownProducerId(PID));
+        assertThat(replica.outcome("late")).contains(new ProduceOutcome.UnknownProducerId(PID));
         assertThat(replica.receipt("new").baseOffset()).isEqualTo(1);
     }
 
@@ -146,7 +147,7 @@ class IdempotenceTest {
     }
 
     @Test
-    void takesNoMoreUnansweredBatchesOfOneProducerThanItCouldRecogniseAgain() {
+    void limitsPendingBatchesPerProducer() {
         for (var i = 0; i < 5; i++) {
             replica.produce("b" + i, sequenced(PID, 0, i, 1), Acks.ALL);
         }
@@ -155,7 +156,7 @@ class IdempotenceTest {
         replica.produce("retry", sequenced(PID, 0, 0, 1), Acks.ALL);
         replica.produce("other", sequenced(PID + 1, 0, 0, 1), Acks.ALL);
 
-        assertThat(replica.answer("sixth"))
+        assertThat(replica.outcome("sixth"))
                 .contains(new ProduceOutcome.Overloaded("unanswered batches of one producer"));
         replica.flush();
         assertThat(replica.receipt("retry").duplicate()).isTrue();
@@ -165,7 +166,7 @@ class IdempotenceTest {
     }
 
     @Test
-    void aDuplicateOfAWrittenBatchIsRecognisedBehindAnUnwrittenOne() {
+    void detectsDuplicateOfWrittenBatchBehindUnwrittenOne() {
         replica.produce("a", sequenced(PID, 0, 0, 1), Acks.LEADER);
         replica.holdAppends = true;
         replica.produce("b", sequenced(PID, 0, 1, 1), Acks.LEADER);
@@ -177,7 +178,7 @@ class IdempotenceTest {
     }
 
     @Test
-    void duplicatesDoNotCountAgainstTheLimitOfUnansweredBatches() {
+    void duplicatesDoNotCountAgainstPendingLimit() {
         replica.produce("a", sequenced(PID, 0, 0, 1), Acks.ALL);
         for (var i = 0; i < 5; i++) {
             replica.produce("again" + i, sequenced(PID, 0, 0, 1), Acks.ALL);

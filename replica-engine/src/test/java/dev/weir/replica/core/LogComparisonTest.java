@@ -26,49 +26,49 @@ class LogComparisonTest {
     private static LogComparison compare(
             long logStart, long logEnd, List<Entry> epochs, long fetchOffset, int lastEpoch) {
         var log =
-                new TestLog(
-                        new LogState(logStart, logEnd, logEnd, -1, logStart),
+                new FakeLogQuery(
+                        new RecoveredLogState(logStart, logEnd, logEnd, -1, logStart),
                         new ProducerStates(1, 0));
         log.epochs = new LeaderEpochHistory(epochs);
         return LogComparison.of(log, logEnd, fetchOffset, lastEpoch);
     }
 
     @Test
-    void goesOnWhereTheLastEpochReachesAsFarHere() {
-        assertThat(compare(0, 20, 5)).isEqualTo(new LogComparison.Same());
-        assertThat(compare(0, 15, 5)).isEqualTo(new LogComparison.Same());
-        assertThat(compare(0, 10, 2)).isEqualTo(new LogComparison.Same());
-        assertThat(compare(0, 0, -1)).isEqualTo(new LogComparison.Same());
+    void matchesWhenFollowerLogIsPrefix() {
+        assertThat(compare(0, 20, 5)).isEqualTo(new LogComparison.Matching());
+        assertThat(compare(0, 15, 5)).isEqualTo(new LogComparison.Matching());
+        assertThat(compare(0, 10, 2)).isEqualTo(new LogComparison.Matching());
+        assertThat(compare(0, 0, -1)).isEqualTo(new LogComparison.Matching());
     }
 
     @Test
-    void partsAtTheEndOfTheFollowersEpoch() {
+    void divergesAtEndOfFollowerEpoch() {
         assertThat(compare(0, 12, 2)).isEqualTo(new LogComparison.Diverged(2, 10));
         assertThat(compare(0, 25, 5)).isEqualTo(new LogComparison.Diverged(5, 20));
     }
 
     @Test
-    void partsAtTheEndOfTheLargestEpochBelowOneThatIsNotHere() {
+    void divergesAtEndOfLargestLowerEpoch() {
         assertThat(compare(0, 8, 3)).isEqualTo(new LogComparison.Diverged(2, 10));
         assertThat(compare(0, 15, 7)).isEqualTo(new LogComparison.Diverged(5, 20));
     }
 
     @Test
-    void hasNothingInCommonWithAnEpochBelowTheOldest() {
+    void divergesAtStartForEpochBelowOldest() {
         assertThat(compare(0, 5, 1)).isEqualTo(new LogComparison.Diverged(-1, 0));
         assertThat(compare(0, 0, List.of(), 5, 1)).isEqualTo(new LogComparison.Diverged(-1, 0));
     }
 
     @Test
-    void beginsAnewWhatLiesBelowTheLogStart() {
-        assertThat(compare(6, 5, 2)).isEqualTo(new LogComparison.Apart());
-        assertThat(compare(6, 8, 1)).isEqualTo(new LogComparison.Apart());
-        assertThat(compare(6, 0, -1)).isEqualTo(new LogComparison.Apart());
+    void requiresResetBelowLogStart() {
+        assertThat(compare(6, 5, 2)).isEqualTo(new LogComparison.ResetRequired());
+        assertThat(compare(6, 8, 1)).isEqualTo(new LogComparison.ResetRequired());
+        assertThat(compare(6, 0, -1)).isEqualTo(new LogComparison.ResetRequired());
     }
 
     @Test
-    void anEmptyLogHoldsNothingThatCouldDiffer() {
-        assertThat(compare(0, 12, -1)).isEqualTo(new LogComparison.Same());
-        assertThat(compare(0, 21, -1)).isEqualTo(new LogComparison.Apart());
+    void emptyLogMatchesUpToLeaderLogEnd() {
+        assertThat(compare(0, 12, -1)).isEqualTo(new LogComparison.Matching());
+        assertThat(compare(0, 21, -1)).isEqualTo(new LogComparison.ResetRequired());
     }
 }

@@ -19,18 +19,18 @@ import java.util.OptionalInt;
 class ReplicaFailureTest {
 
     @Test
-    void aFullDiskRefusesTheBatchAndLeavesEverythingElseAsItWas() {
+    void fullDiskRejectsOnlyUnwrittenBatches() {
         var replica = leading();
         replica.produce("a", plain(1), Acks.ALL);
         replica.holdAppends = true;
         replica.produce("b", plain(1), Acks.ALL);
         replica.produce("c", plain(1), Acks.LEADER);
 
-        replica.step(new ReplicaEvent.AppendRefused("no room"));
+        replica.step(new ReplicaEvent.AppendRejected("no room"));
 
-        assertThat(replica.answer("b")).contains(new ProduceOutcome.LogDirFull("no room"));
-        assertThat(replica.answer("c")).contains(new ProduceOutcome.LogDirFull("no room"));
-        assertThat(replica.answer("a")).isEmpty();
+        assertThat(replica.outcome("b")).contains(new ProduceOutcome.LogDirFull("no room"));
+        assertThat(replica.outcome("c")).contains(new ProduceOutcome.LogDirFull("no room"));
+        assertThat(replica.outcome("a")).isEmpty();
         replica.holdAppends = false;
         replica.appends.clear();
         replica.produce("d", plain(1), Acks.ALL);
@@ -40,22 +40,22 @@ class ReplicaFailureTest {
     }
 
     @Test
-    void aRefusedBatchIsFlushedAwayAlthoughAllThatIsKeptIsDurable() {
+    void rejectedAppendRequestsFlushUntilOneSucceeds() {
         var replica = leading();
         replica.produce("a", plain(1), Acks.ALL);
         replica.flush();
         replica.holdAppends = true;
         replica.produce("b", plain(1), Acks.ALL);
 
-        replica.step(new ReplicaEvent.AppendRefused("no room"));
-        assertThat(replica.flushWanted).isTrue();
+        replica.step(new ReplicaEvent.AppendRejected("no room"));
+        assertThat(replica.flushRequested).isTrue();
 
         // That flush finds no room either: it is tried again until one does.
-        replica.flushWanted = false;
-        replica.step(new ReplicaEvent.FlushRefused("no room"));
+        replica.flushRequested = false;
+        replica.step(new ReplicaEvent.FlushRejected("no room"));
         assertThat(replica.replica.view().wantsTicks()).isTrue();
         replica.step(new ReplicaEvent.Tick());
-        assertThat(replica.flushWanted).isTrue();
+        assertThat(replica.flushRequested).isTrue();
         replica.flush();
         replica.holdAppends = false;
         replica.appends.clear();
@@ -64,17 +64,17 @@ class ReplicaFailureTest {
     }
 
     @Test
-    void aFlushWithoutSpaceRefusesNewBatchesUntilOneSucceeds() {
+    void rejectedFlushRejectsProducesUntilOneSucceeds() {
         var replica = leading();
         replica.produce("a", plain(1), Acks.ALL);
 
-        replica.step(new ReplicaEvent.FlushRefused("no room"));
+        replica.step(new ReplicaEvent.FlushRejected("no room"));
         replica.produce("b", plain(1), Acks.ALL);
 
-        assertThat(replica.answer("a")).isEmpty();
-        assertThat(replica.answer("b")).contains(new ProduceOutcome.LogDirFull("no room"));
+        assertThat(replica.outcome("a")).isEmpty();
+        assertThat(replica.outcome("b")).contains(new ProduceOutcome.LogDirFull("no room"));
         replica.step(new ReplicaEvent.Tick());
-        assertThat(replica.flushWanted).isTrue();
+        assertThat(replica.flushRequested).isTrue();
         replica.flush();
         assertThat(replica.receipt("a").baseOffset()).isZero();
         replica.produce("c", plain(1), Acks.LEADER);
@@ -82,7 +82,7 @@ class ReplicaFailureTest {
     }
 
     @Test
-    void afterAFailureNothingIsAcknowledgedAndWhatWasCommittedIsStillRead() {
+    void failedReplicaRejectsWritesButServesCommittedReads() {
         var replica = leading();
         replica.produce("a", plain(2), Acks.ALL);
         replica.flush();
@@ -90,65 +90,68 @@ class ReplicaFailureTest {
         replica.park("f", 2);
 
         replica.step(new ReplicaEvent.Failed("flush failed", true));
-        replica.flushWanted = false;
+        replica.flushRequested = false;
         replica.step(new ReplicaEvent.FlushDone(2));
-        assertThat(replica.flushWanted).isFalse();
+        assertThat(replica.flushRequested).isFalse();
         replica.flush();
         replica.produce("c", plain(1), Acks.LEADER);
 
-        assertThat(replica.answer("b"))
+        assertThat(replica.outcome("b"))
                 .contains(new ProduceOutcome.LogDirOffline("flush failed", true));
-        assertThat(replica.answer("c"))
+        assertThat(replica.outcome("c"))
                 .contains(new ProduceOutcome.LogDirOffline("flush failed", false));
-        assertThat(replica.woken).containsEntry("f", new FetchVerdict.Offline("flush failed"));
+        assertThat(replica.completedFetches)
+                .containsEntry("f", new FetchDecision.Offline("flush failed"));
         assertThat(replica.highWatermark()).isEqualTo(2);
         var view = replica.replica.view();
-        assertThat(view.admit(0, OptionalInt.empty(), 0)).isEqualTo(new FetchVerdict.Read(2));
-        assertThat(view.admitQuestion(OptionalInt.empty())).isEqualTo(new FetchVerdict.Read(2));
-        assertThat(view.admit(2, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Offline("flush failed"));
+        assertThat(view.checkFetch(0, OptionalInt.empty(), 0)).isEqualTo(new FetchDecision.Read(2));
+        assertThat(view.checkOffsetQuery(OptionalInt.empty())).isEqualTo(new FetchDecision.Read(2));
+        assertThat(view.checkFetch(2, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Offline("flush failed"));
     }
 
     @Test
-    void aLeaderThatFailedKnowsTheRangeUntilSomebodyElseMayHaveLed() {
+    void failedLeaderKnowsRangeUntilAnotherMayHaveLed() {
         var replica = leading();
         replica.produce("a", plain(2), Acks.ALL);
         replica.flush();
         replica.step(new ReplicaEvent.Failed("flush failed", true));
-        assertThat(replica.replica.view().latestIsKnown()).isTrue();
-        assertThat(replica.replica.view().admit(9, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.OutOfRange());
+        assertThat(replica.replica.view().isHighWatermarkCurrent()).isTrue();
+        assertThat(replica.replica.view().checkFetch(9, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.OutOfRange());
 
         replica.image(leaderless(2), PartitionConfig.DEFAULT);
-        assertThat(replica.replica.view().latestIsKnown()).isTrue();
+        assertThat(replica.replica.view().isHighWatermarkCurrent()).isTrue();
         replica.image(leaderless(4), PartitionConfig.DEFAULT);
 
-        assertThat(replica.replica.view().latestIsKnown()).isFalse();
-        assertThat(replica.replica.view().admit(9, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Offline("flush failed"));
-        assertThat(replica.replica.view().admit(0, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Read(2));
+        assertThat(replica.replica.view().isHighWatermarkCurrent()).isFalse();
+        assertThat(replica.replica.view().checkFetch(9, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Offline("flush failed"));
+        assertThat(replica.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Read(2));
     }
 
     @Test
-    void aFollowerThatFailedKnowsNoRange() {
-        var replica = new ReplicaHarness(new LogState(0, 5, 5, 1, 3), ReplicaLimits.DEFAULT);
+    void failedFollowerDoesNotKnowRange() {
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 5, 5, 1, 3), ReplicaLimits.DEFAULT);
         replica.step(new ReplicaEvent.Failed("flush failed", true));
 
         replica.image(leaderless(2), PartitionConfig.DEFAULT);
 
-        assertThat(replica.replica.view().latestIsKnown()).isFalse();
-        assertThat(replica.replica.view().admit(6, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Offline("flush failed"));
+        assertThat(replica.replica.view().isHighWatermarkCurrent()).isFalse();
+        assertThat(replica.replica.view().checkFetch(6, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Offline("flush failed"));
     }
 
     /// This node alone is in sync, and nobody leads.
-    private static Assignment leaderless(int epoch) {
-        return assignment(Assignment.NO_LEADER, epoch, epoch, List.of(NODE), List.of(NODE));
+    private static PartitionAssignment leaderless(int epoch) {
+        return assignment(
+                PartitionAssignment.NO_LEADER, epoch, epoch, List.of(NODE), List.of(NODE));
     }
 
     @Test
-    void anImageDoesNotBringAFailedReplicaBack() {
+    void imageDoesNotReviveFailedReplica() {
         var replica = leading();
         replica.step(new ReplicaEvent.Failed("broken", false));
 
@@ -156,12 +159,12 @@ class ReplicaFailureTest {
 
         assertThat(replica.replica.view().role())
                 .isEqualTo(new ReplicaRole.Offline(NODE, 2, "broken", false, false));
-        assertThat(replica.replica.view().admit(0, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Offline("broken"));
+        assertThat(replica.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Offline("broken"));
     }
 
     @Test
-    void aBrokenInvariantIsAnException() {
+    void invariantViolationThrows() {
         var replica = leading();
         replica.produce("a", plain(2), Acks.ALL);
 
@@ -175,27 +178,28 @@ class ReplicaFailureTest {
                                         PartitionConfig.DEFAULT))
                 .isInstanceOf(IllegalStateException.class);
         replica.step(new ReplicaEvent.Failed("invariant", false));
-        assertThat(replica.answer("a"))
+        assertThat(replica.outcome("a"))
                 .contains(new ProduceOutcome.LogDirOffline("invariant", true));
     }
 
     @Test
-    void aLogOfALaterEpochThanTheLeadersIsABrokenInvariant() {
-        var replica = new ReplicaHarness(new LogState(0, 5, 5, 9, 5), ReplicaLimits.DEFAULT);
+    void logWithNewerEpochThanLeaderViolatesInvariant() {
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 5, 5, 9, 5), ReplicaLimits.DEFAULT);
 
         assertThatThrownBy(() -> replica.image(alone(8), PartitionConfig.DEFAULT))
                 .isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void drainingTakesNoNewProducesButAnswersTheOldOnes() {
+    void drainRejectsNewProducesAndCompletesPendingOnes() {
         var replica = leading();
         replica.produce("a", plain(1), Acks.ALL);
 
         replica.step(new ReplicaEvent.Drain());
         replica.produce("b", plain(1), Acks.ALL);
 
-        assertThat(replica.answer("b")).contains(new ProduceOutcome.Closed(false));
+        assertThat(replica.outcome("b")).contains(new ProduceOutcome.Closed(false));
         assertThat(replica.replica.isDrained()).isFalse();
         replica.flush();
         assertThat(replica.receipt("a").baseOffset()).isZero();
@@ -203,28 +207,29 @@ class ReplicaFailureTest {
     }
 
     @Test
-    void closingAnswersEverythingThatWaits() {
+    void closeCompletesAllPendingRequests() {
         var replica = leading();
         replica.produce("a", plain(1), Acks.ALL);
         replica.park("f", 0);
 
         replica.step(new ReplicaEvent.Close());
 
-        assertThat(replica.answer("a")).contains(new ProduceOutcome.Closed(true));
-        assertThat(replica.woken).containsEntry("f", new FetchVerdict.Closed());
-        assertThat(replica.replica.view().admit(0, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Closed());
+        assertThat(replica.outcome("a")).contains(new ProduceOutcome.Closed(true));
+        assertThat(replica.completedFetches).containsEntry("f", new FetchDecision.Closed());
+        assertThat(replica.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Closed());
     }
 
     @Test
-    void aRestartBeginsWithTheCheckpointedHighWatermarkAndCatchesUpAsALeader() {
-        var replica = new ReplicaHarness(new LogState(2, 9, 9, 3, 4), ReplicaLimits.DEFAULT);
+    void restartUsesCheckpointedHighWatermark() {
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(2, 9, 9, 3, 4), ReplicaLimits.DEFAULT);
         assertThat(replica.highWatermark()).isEqualTo(4);
 
         replica.image(alone(4), PartitionConfig.DEFAULT);
 
         assertThat(replica.highWatermark()).isEqualTo(9);
-        assertThat(new LogState(2, 9, 9, 3, 40).startingHighWatermark()).isEqualTo(9);
-        assertThat(new LogState(2, 9, 9, 3, 0).startingHighWatermark()).isEqualTo(2);
+        assertThat(new RecoveredLogState(2, 9, 9, 3, 40).startingHighWatermark()).isEqualTo(9);
+        assertThat(new RecoveredLogState(2, 9, 9, 3, 0).startingHighWatermark()).isEqualTo(2);
     }
 }

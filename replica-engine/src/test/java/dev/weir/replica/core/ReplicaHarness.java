@@ -2,7 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.log.producer.ProducerBatch;
+import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 
 import org.jspecify.annotations.Nullable;
@@ -27,16 +27,16 @@ final class ReplicaHarness {
 
     record Ticket(String name) implements ProduceTicket, FetchTicket {}
 
-    final Map<String, ProduceOutcome> answers = new LinkedHashMap<>();
-    final Map<String, FetchVerdict> woken = new LinkedHashMap<>();
+    final Map<String, ProduceOutcome> outcomes = new LinkedHashMap<>();
+    final Map<String, FetchDecision> completedFetches = new LinkedHashMap<>();
     final List<ReplicaEffect.Append> appends = new ArrayList<>();
     final List<Runnable> heldAppends = new ArrayList<>();
-    final List<ReplicaEffect> others = new ArrayList<>();
-    final TestLog log;
-    final PartitionReplica replica;
+    final List<ReplicaEffect> otherEffects = new ArrayList<>();
+    final FakeLogQuery log;
+    final ReplicaStateMachine replica;
 
     boolean holdAppends;
-    boolean flushWanted;
+    boolean flushRequested;
     long nowMs = 1_000;
     long wallMs = WALL_MS;
 
@@ -46,14 +46,14 @@ final class ReplicaHarness {
     long endOffset;
 
     ReplicaHarness() {
-        this(new LogState(0, 0, 0, -1, 0), ReplicaLimits.DEFAULT);
+        this(new RecoveredLogState(0, 0, 0, -1, 0), ReplicaLimits.DEFAULT);
     }
 
-    ReplicaHarness(LogState log, ReplicaLimits limits) {
+    ReplicaHarness(RecoveredLogState log, ReplicaLimits limits) {
         endOffset = log.logEndOffset();
-        this.log = new TestLog(log, producers);
+        this.log = new FakeLogQuery(log, producers);
         replica =
-                new PartitionReplica(
+                new ReplicaStateMachine(
                         new ReplicaIdentity(NODE, incarnation(NODE), directory(NODE)),
                         log,
                         this.log,
@@ -67,18 +67,18 @@ final class ReplicaHarness {
         return harness;
     }
 
-    static Assignment alone(int leaderEpoch) {
+    static PartitionAssignment alone(int leaderEpoch) {
         return assignment(NODE, leaderEpoch, leaderEpoch, List.of(NODE), List.of(NODE));
     }
 
     /// Every replica's node is registered and live.
-    static Assignment assignment(
+    static PartitionAssignment assignment(
             int leaderId,
             int leaderEpoch,
             int partitionEpoch,
             List<Integer> replicas,
             List<Integer> isr) {
-        return new Assignment(
+        return new PartitionAssignment(
                 leaderId,
                 leaderEpoch,
                 partitionEpoch,
@@ -101,7 +101,7 @@ final class ReplicaHarness {
 
     static PartitionConfig config(Durability durability, int minInsyncReplicas) {
         return new PartitionConfig(
-                durability, minInsyncReplicas, PartitionConfig.TIMESTAMP_AHEAD_MAX_MS);
+                durability, minInsyncReplicas, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS);
     }
 
     static BatchSummary plain(int recordCount) {
@@ -139,8 +139,8 @@ final class ReplicaHarness {
         }
     }
 
-    static SessionId session(int node, long number) {
-        return new SessionId(incarnation(node), number);
+    static ReplicationSessionId session(int node, long number) {
+        return new ReplicationSessionId(incarnation(node), number);
     }
 
     void receive(int fromNode, ReplicaMessage message) {
@@ -149,10 +149,16 @@ final class ReplicaHarness {
 
     /// A follower in the ISR, or one that has caught up, opens a session.
     void open(int node, long number, int leaderEpoch, long fetchOffset, int lastEpoch) {
-        open(node, number, leaderEpoch, Lane.IN_SYNC, fetchOffset, lastEpoch);
+        open(node, number, leaderEpoch, ReplicationLane.IN_SYNC, fetchOffset, lastEpoch);
     }
 
-    void open(int node, long number, int leaderEpoch, Lane lane, long fetchOffset, int lastEpoch) {
+    void open(
+            int node,
+            long number,
+            int leaderEpoch,
+            ReplicationLane lane,
+            long fetchOffset,
+            int lastEpoch) {
         receive(
                 node,
                 new ReplicaMessage.OpenSession(
@@ -181,15 +187,15 @@ final class ReplicaHarness {
         long endMs = nowMs + laterMs;
         do {
             // A longer gap would be a pause of the replica's process.
-            nowMs = Math.min(endMs, nowMs + LeaderSessions.PAUSE_MS);
+            nowMs = Math.min(endMs, nowMs + FollowerSessionManager.PAUSE_MS);
             step(new ReplicaEvent.Tick());
         } while (nowMs < endMs);
     }
 
     /// Effects of a kind since the last question for that kind.
     <T extends ReplicaEffect> List<T> take(Class<T> kind) {
-        var found = others.stream().filter(kind::isInstance).map(kind::cast).toList();
-        others.removeIf(kind::isInstance);
+        var found = otherEffects.stream().filter(kind::isInstance).map(kind::cast).toList();
+        otherEffects.removeIf(kind::isInstance);
         return found;
     }
 
@@ -202,7 +208,7 @@ final class ReplicaHarness {
                 .toList();
     }
 
-    void image(Assignment assignment, PartitionConfig config) {
+    void image(PartitionAssignment assignment, PartitionConfig config) {
         step(new ReplicaEvent.ImageChanged(assignment, config));
     }
 
@@ -222,13 +228,15 @@ final class ReplicaHarness {
         park(name, offset, false);
     }
 
-    void park(String name, long offset, boolean fromFollower) {
-        step(new ReplicaEvent.Park(new Ticket(name), offset, OptionalInt.empty(), fromFollower));
+    void park(String name, long offset, boolean allowFollower) {
+        step(
+                new ReplicaEvent.ParkFetch(
+                        new Ticket(name), offset, OptionalInt.empty(), allowFollower));
     }
 
     /// Everything appended is on stable storage.
     void flush() {
-        flushWanted = false;
+        flushRequested = false;
         step(new ReplicaEvent.FlushDone(endOffset));
     }
 
@@ -237,16 +245,16 @@ final class ReplicaHarness {
         for (var effect : replica.step(event, nowMs)) {
             switch (effect) {
                 case ReplicaEffect.Append append -> appends.add(append);
-                case ReplicaEffect.RequestFlush _ -> flushWanted = true;
-                case ReplicaEffect.AnswerProduce(var ticket, var outcome) ->
-                        answered(((Ticket) ticket).name(), outcome);
-                case ReplicaEffect.WakeFetch(var ticket, var verdict) ->
-                        woken.put(((Ticket) ticket).name(), verdict);
+                case ReplicaEffect.RequestFlush _ -> flushRequested = true;
+                case ReplicaEffect.CompleteProduce(var ticket, var outcome) ->
+                        recordOutcome(((Ticket) ticket).name(), outcome);
+                case ReplicaEffect.CompleteFetch(var ticket, var decision) ->
+                        completedFetches.put(((Ticket) ticket).name(), decision);
                 case ReplicaEffect.AppendReplicated append -> {
-                    others.add(append);
+                    otherEffects.add(append);
                     replicated = append;
                 }
-                case ReplicaEffect other -> others.add(other);
+                case ReplicaEffect other -> otherEffects.add(other);
             }
         }
         if (appends.size() > before && !holdAppends) {
@@ -261,8 +269,8 @@ final class ReplicaHarness {
         }
     }
 
-    private void answered(String name, ProduceOutcome outcome) {
-        if (answers.put(name, outcome) != null) {
+    private void recordOutcome(String name, ProduceOutcome outcome) {
+        if (outcomes.put(name, outcome) != null) {
             throw new AssertionError(name + " was answered twice");
         }
     }
@@ -280,7 +288,7 @@ final class ReplicaHarness {
                 producers.append(
                         batch.producerId(),
                         batch.producerEpoch(),
-                        new ProducerBatch(
+                        new ProducerBatchMetadata(
                                 batch.baseSequence(),
                                 batch.lastSequence(),
                                 append.baseOffset(),
@@ -292,15 +300,15 @@ final class ReplicaHarness {
         step(new ReplicaEvent.Appended(endOffset));
     }
 
-    Receipt receipt(String name) {
-        if (answers.get(name) instanceof ProduceOutcome.Accepted(Receipt receipt)) {
+    ProduceReceipt receipt(String name) {
+        if (outcomes.get(name) instanceof ProduceOutcome.Accepted(ProduceReceipt receipt)) {
             return receipt;
         }
-        throw new AssertionError(name + " was answered " + answers.get(name));
+        throw new AssertionError(name + " was answered " + outcomes.get(name));
     }
 
-    Optional<ProduceOutcome> answer(String name) {
-        return Optional.ofNullable(answers.get(name));
+    Optional<ProduceOutcome> outcome(String name) {
+        return Optional.ofNullable(outcomes.get(name));
     }
 
     long highWatermark() {

@@ -19,7 +19,7 @@ class ReplicaReportTest {
 
     private final ReplicaHarness leader = new ReplicaHarness();
 
-    private void leadsTwo() {
+    private void leadTwoReplicas() {
         leader.image(
                 assignment(NODE, 1, 1, List.of(NODE, OTHER), List.of(NODE, OTHER)),
                 config(Durability.FSYNC, 1));
@@ -30,8 +30,8 @@ class ReplicaReportTest {
     }
 
     @Test
-    void aLeaderTellsHowFarEachReplicaIsAndForHowLongItHasBeenBehind() {
-        leadsTwo();
+    void leaderReportsOffsetsAndLagOfEachReplica() {
+        leadTwoReplicas();
         leader.open(OTHER, 7, 1, 0, -1);
         leader.produce("a", plain(3), Acks.ALL);
         leader.flush();
@@ -51,8 +51,8 @@ class ReplicaReportTest {
     }
 
     @Test
-    void aFollowerWithoutASessionIsOfUnknownEnds() {
-        leadsTwo();
+    void followerWithoutSessionHasUnknownOffsets() {
+        leadTwoReplicas();
 
         assertThat(report().replicas().getLast())
                 .isEqualTo(
@@ -61,18 +61,18 @@ class ReplicaReportTest {
     }
 
     @Test
-    void aSessionWhoseLinkBrokeIsNone() {
-        leadsTwo();
+    void brokenLinkReportsNoSession() {
+        leadTwoReplicas();
         leader.open(OTHER, 7, 1, 0, -1);
         assertThat(report().replicas().getLast().hasSession()).isTrue();
 
-        leader.step(new ReplicaEvent.LinkBroken(OTHER, Lane.IN_SYNC));
+        leader.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
 
         assertThat(report().replicas().getLast().hasSession()).isFalse();
     }
 
     @Test
-    void aFollowerKnowsOfNobodyElse() {
+    void followerReportsNoOtherReplicas() {
         leader.image(
                 assignment(OTHER, 1, 1, List.of(NODE, OTHER), List.of(NODE, OTHER)),
                 config(Durability.FSYNC, 1));
@@ -82,16 +82,16 @@ class ReplicaReportTest {
     }
 
     @Test
-    void theDiskIsFullUntilAnAppendFindsRoom() {
-        leadsTwo();
+    void reportsDiskFullUntilAppendSucceeds() {
+        leadTwoReplicas();
         leader.holdAppends = true;
         leader.produce("a", plain(1), Acks.LEADER);
-        leader.step(new ReplicaEvent.AppendRefused("no room"));
-        assertThat(report().isFull()).isTrue();
+        leader.step(new ReplicaEvent.AppendRejected("no room"));
+        assertThat(report().isDiskFull()).isTrue();
 
         leader.holdAppends = false;
         leader.produce("b", plain(1), Acks.LEADER);
 
-        assertThat(report().isFull()).isFalse();
+        assertThat(report().isDiskFull()).isFalse();
     }
 }

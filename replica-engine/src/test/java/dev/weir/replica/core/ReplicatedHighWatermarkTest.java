@@ -21,29 +21,37 @@ class ReplicatedHighWatermarkTest {
 
     private final ReplicaHarness leader = new ReplicaHarness();
 
-    private void leads(Durability durability, int isrMin) {
-        leader.image(assignment(NODE, 1, 1, BOTH, BOTH), config(durability, isrMin));
+    private void lead(Durability durability, int minIsr) {
+        leader.image(assignment(NODE, 1, 1, BOTH, BOTH), config(durability, minIsr));
         leader.open(OTHER, 7, 1, 0, -1);
     }
 
     @Test
-    void anFsyncTopicCountsTheDurableEndsOfAll() {
-        leads(Durability.FSYNC, 2);
+    void fsyncTopicUsesDurableOffsetsOfAllReplicas() {
+        lead(Durability.FSYNC, 2);
         leader.produce("a", plain(3), Acks.ALL);
         leader.flush();
 
         leader.ack(OTHER, 7, 1, 3, 2);
-        assertThat(leader.answer("a")).isEmpty();
+        assertThat(leader.outcome("a")).isEmpty();
         leader.ack(OTHER, 7, 1, 3, 3);
 
         assertThat(leader.receipt("a"))
                 .isEqualTo(
-                        new Receipt(0, 3, 1, Durability.FSYNC, BOTH, BOTH, false, Receipt.NO_TIME));
+                        new ProduceReceipt(
+                                0,
+                                3,
+                                1,
+                                Durability.FSYNC,
+                                BOTH,
+                                BOTH,
+                                false,
+                                ProduceReceipt.NO_TIMESTAMP));
     }
 
     @Test
-    void anFsyncTopicWaitsForTheLeadersOwnFlush() {
-        leads(Durability.FSYNC, 2);
+    void fsyncTopicWaitsForLeadersOwnFlush() {
+        lead(Durability.FSYNC, 2);
         leader.produce("a", plain(3), Acks.ALL);
         leader.ack(OTHER, 7, 1, 3, 3);
         assertThat(leader.highWatermark()).isZero();
@@ -54,16 +62,16 @@ class ReplicatedHighWatermarkTest {
     }
 
     @Test
-    void aReplicatedTopicCountsTheAppendedEnds() {
-        leads(Durability.REPLICATED, 2);
+    void replicatedTopicUsesAppendedOffsets() {
+        lead(Durability.REPLICATED, 2);
         leader.produce("a", plain(3), Acks.ALL);
-        assertThat(leader.answer("a")).isEmpty();
+        assertThat(leader.outcome("a")).isEmpty();
 
         leader.ack(OTHER, 7, 1, 3, 0);
 
         assertThat(leader.receipt("a"))
                 .isEqualTo(
-                        new Receipt(
+                        new ProduceReceipt(
                                 0,
                                 3,
                                 1,
@@ -71,27 +79,27 @@ class ReplicatedHighWatermarkTest {
                                 BOTH,
                                 List.of(),
                                 false,
-                                Receipt.NO_TIME));
+                                ProduceReceipt.NO_TIMESTAMP));
     }
 
     @Test
-    void anAckOfTheLeadersEpochMovesItEvenOverRecordsOfAnOlderOne() {
-        var later = new ReplicaHarness(new LogState(0, 9, 9, 3, 4), ReplicaLimits.DEFAULT);
+    void currentEpochAckCommitsRecordsOfOlderEpoch() {
+        var later = new ReplicaHarness(new RecoveredLogState(0, 9, 9, 3, 4), ReplicaLimits.DEFAULT);
         later.image(assignment(NODE, 4, 1, BOTH, BOTH), config(Durability.FSYNC, 2));
-        assertThat(later.replica.view().latestIsKnown()).isFalse();
-        assertThat(later.replica.view().admit(0, OptionalInt.empty(), 0))
-                .isEqualTo(new FetchVerdict.Read(4));
+        assertThat(later.replica.view().isHighWatermarkCurrent()).isFalse();
+        assertThat(later.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+                .isEqualTo(new FetchDecision.Read(4));
         later.open(OTHER, 7, 4, 9, 3);
 
         later.ack(OTHER, 7, 4, 9, 9);
 
         assertThat(later.highWatermark()).isEqualTo(9);
-        assertThat(later.replica.view().latestIsKnown()).isTrue();
+        assertThat(later.replica.view().isHighWatermarkCurrent()).isTrue();
     }
 
     @Test
-    void anAckOfAnOlderEpochMovesNothing() {
-        leads(Durability.FSYNC, 1);
+    void ignoresAckOfOlderEpoch() {
+        lead(Durability.FSYNC, 1);
         leader.produce("a", plain(3), Acks.LEADER);
         leader.flush();
         leader.image(assignment(NODE, 2, 2, BOTH, BOTH), config(Durability.FSYNC, 1));
@@ -104,7 +112,7 @@ class ReplicatedHighWatermarkTest {
     }
 
     @Test
-    void standsStillWhileTheCommittedIsrIsBelowTheMinimumWhateverIsAcknowledged() {
+    void doesNotAdvanceWhileCommittedIsrIsBelowMinimum() {
         leader.image(
                 assignment(NODE, 1, 1, List.of(NODE, OTHER, 3), List.of(NODE)),
                 config(Durability.FSYNC, 2));
@@ -119,8 +127,8 @@ class ReplicatedHighWatermarkTest {
     }
 
     @Test
-    void aBatchThatArrivesWhileAFlushRunsWaitsForTheNext() {
-        leads(Durability.FSYNC, 2);
+    void batchArrivingDuringFlushWaitsForNextFlush() {
+        lead(Durability.FSYNC, 2);
         leader.produce("a", plain(3), Acks.ALL);
         leader.produce("b", plain(2), Acks.ALL);
         leader.ack(OTHER, 7, 1, 5, 5);
@@ -128,7 +136,7 @@ class ReplicatedHighWatermarkTest {
         leader.step(new ReplicaEvent.FlushDone(3));
 
         assertThat(leader.receipt("a").baseOffset()).isZero();
-        assertThat(leader.answer("b")).isEmpty();
+        assertThat(leader.outcome("b")).isEmpty();
         leader.flush();
         assertThat(leader.receipt("b").durableReplicas()).isEqualTo(BOTH);
     }

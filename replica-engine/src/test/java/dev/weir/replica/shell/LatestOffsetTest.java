@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetQuery;
 
 import org.junit.jupiter.api.Test;
 
@@ -20,25 +20,25 @@ class LatestOffsetTest {
     private final PartitionFixture fixture = PartitionFixture.leading();
 
     @Test
-    void latestOffsetOfSoleReplicaIncludesWhatWasAcknowledgedWithAcksLeader() {
-        fixture.produce("a", Batches.of("1"), Acks.LEADER);
-        fixture.produce("b", Batches.of("2"), Acks.LEADER);
-        assertThat(fixture.answers).containsOnlyKeys("a", "b");
+    void latestOffsetOfSoleReplicaIncludesAcksLeaderWrites() {
+        fixture.produce("a", TestBatches.of("1"), Acks.LEADER);
+        fixture.produce("b", TestBatches.of("2"), Acks.LEADER);
+        assertThat(fixture.outcomes).containsOnlyKeys("a", "b");
 
-        var outcomes = askLatest();
+        var outcomes = queryLatest();
 
         assertThat(outcomes).isEmpty();
         fixture.runFlush();
         assertThat(outcomes).as("the first flush began before b").isEmpty();
-        fixture.produce("c", Batches.of("3"), Acks.LEADER);
+        fixture.produce("c", TestBatches.of("3"), Acks.LEADER);
         fixture.runFlush();
         assertThat(outcomes).extracting(LatestOffsetTest::offsetOf).containsExactly(2L);
     }
 
     @Test
     void latestOffsetStopsWaitingForAFlushThatHangs() {
-        fixture.produce("a", Batches.of("1"), Acks.LEADER);
-        var outcomes = askLatest();
+        fixture.produce("a", TestBatches.of("1"), Acks.LEADER);
+        var outcomes = queryLatest();
         fixture.nowNs += 999_000_000;
         fixture.tick();
         assertThat(outcomes).isEmpty();
@@ -50,9 +50,9 @@ class LatestOffsetTest {
     }
 
     @Test
-    void latestOffsetThatWaitsIsAnsweredWhenThePartitionCloses() {
-        fixture.produce("a", Batches.of("1"), Acks.LEADER);
-        var outcomes = askLatest();
+    void waitingLookupCompletesWhenPartitionCloses() {
+        fixture.produce("a", TestBatches.of("1"), Acks.LEADER);
+        var outcomes = queryLatest();
 
         var _ = fixture.partition.close();
         fixture.runWorkers();
@@ -63,15 +63,14 @@ class LatestOffsetTest {
     @Test
     void latestOffsetDoesNotWaitWithDurabilityReplicated() {
         fixture.lead(1, Durability.REPLICATED);
-        fixture.produce("a", Batches.of("1"), Acks.LEADER);
+        fixture.produce("a", TestBatches.of("1"), Acks.LEADER);
 
-        assertThat(askLatest()).extracting(LatestOffsetTest::offsetOf).containsExactly(1L);
+        assertThat(queryLatest()).extracting(LatestOffsetTest::offsetOf).containsExactly(1L);
     }
 
-    private List<ListOffsetsOutcome> askLatest() {
+    private List<ListOffsetsOutcome> queryLatest() {
         var outcomes = new ArrayList<ListOffsetsOutcome>();
-        fixture.partition.listOffsets(
-                new OffsetQuestion.Latest(), OptionalInt.empty(), outcomes::add);
+        fixture.partition.listOffsets(new OffsetQuery.Latest(), OptionalInt.empty(), outcomes::add);
         return outcomes;
     }
 

@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
-import dev.weir.log.Retention;
-import dev.weir.log.compaction.Compaction;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
-import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.NotLeader;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.NotLeaderHint;
+import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 
@@ -39,9 +39,9 @@ class LocalPartitionTest {
     private final PartitionFixture fixture = PartitionFixture.leading();
 
     @Test
-    void whatIsAcknowledgedCanBeReadBack() {
-        fixture.produce("a", Batches.of("one", "two"), Acks.ALL);
-        assertThat(fixture.answers).isEmpty();
+    void acknowledgedRecordsAreReadable() {
+        fixture.produce("a", TestBatches.of("one", "two"), Acks.ALL);
+        assertThat(fixture.outcomes).isEmpty();
         assertThat(fixture.released).containsExactly("a");
         fixture.settle();
 
@@ -54,12 +54,12 @@ class LocalPartitionTest {
 
     @Test
     void rejectsRecordsMoreThanAnHourAhead() {
-        long limitMs = fixture.wallMs + PartitionConfig.TIMESTAMP_AHEAD_MAX_MS;
+        long limitMs = fixture.wallMs + PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS;
 
         fixture.produce("far", batchAt(limitMs, limitMs + 1), Acks.ALL);
         fixture.produce("near", batchAt(limitMs), Acks.LEADER);
 
-        assertThat(fixture.answers.get("far"))
+        assertThat(fixture.outcomes.get("far"))
                 .isEqualTo(new ProduceOutcome.InvalidTimestamp(limitMs + 1, limitMs, List.of(1)));
         assertThat(fixture.receipt("near").baseOffset()).isZero();
     }
@@ -77,7 +77,7 @@ class LocalPartitionTest {
         fixture.produce("young", batchAt(limitMs), Acks.LEADER);
         fixture.produce("without a timestamp", batchAt(-1), Acks.LEADER);
 
-        assertThat(fixture.answers.get("old"))
+        assertThat(fixture.outcomes.get("old"))
                 .isEqualTo(
                         new ProduceOutcome.InvalidTimestamp(limitMs - 1, limitMs, List.of(0, 2)));
         assertThat(fixture.receipt("young").baseOffset()).isZero();
@@ -93,26 +93,26 @@ class LocalPartitionTest {
     }
 
     @Test
-    void oneFlushCoversAllThatCameWhileTheLastOneRan() {
-        fixture.produce("a", Batches.of("1"), Acks.ALL);
+    void nextFlushCoversAllBatchesAppendedDuringFlush() {
+        fixture.produce("a", TestBatches.of("1"), Acks.ALL);
         for (var i = 0; i < 20; i++) {
-            fixture.produce("b" + i, Batches.of("x"), Acks.ALL);
+            fixture.produce("b" + i, TestBatches.of("x"), Acks.ALL);
         }
         assertThat(fixture.flushes).hasSize(1);
 
         fixture.runFlush();
-        assertThat(fixture.answers).containsOnlyKeys("a");
+        assertThat(fixture.outcomes).containsOnlyKeys("a");
         assertThat(fixture.flushes).hasSize(1);
         fixture.runFlush();
 
-        assertThat(fixture.answers).hasSize(21);
+        assertThat(fixture.outcomes).hasSize(21);
         assertThat(fixture.flushes).isEmpty();
     }
 
     @Test
     void batchesOfOneTurnAreWrittenTogether() {
         var writes = new ArrayList<DiskOperation>();
-        fixture.produce("first", Batches.of("makes the segment"), Acks.LEADER);
+        fixture.produce("first", TestBatches.of("makes the segment"), Acks.LEADER);
         fixture.disk.observe(
                 operation -> {
                     if (operation.kind() == DiskOperation.Kind.WRITE) {
@@ -122,11 +122,11 @@ class LocalPartitionTest {
 
         // An answer given in a turn leads to three produces: they share the next turn.
         fixture.partition.produce(
-                Batches.command(Batches.of("x"), Acks.LEADER),
+                TestBatches.command(TestBatches.of("x"), Acks.LEADER),
                 _ -> {
-                    fixture.produce("a", Batches.of("1"), Acks.LEADER);
-                    fixture.produce("b", Batches.of("2"), Acks.LEADER);
-                    fixture.produce("c", Batches.of("3"), Acks.LEADER);
+                    fixture.produce("a", TestBatches.of("1"), Acks.LEADER);
+                    fixture.produce("b", TestBatches.of("2"), Acks.LEADER);
+                    fixture.produce("c", TestBatches.of("3"), Acks.LEADER);
                 });
         fixture.runWorkers();
 
@@ -137,71 +137,71 @@ class LocalPartitionTest {
     }
 
     @Test
-    void refusesABadBatchBeforeTheMailbox() {
-        var batch = Batches.of("one");
+    void rejectsCorruptBatchBeforeEnqueuing() {
+        var batch = TestBatches.of("one");
         batch.put(batch.limit() - 1, (byte) (batch.get(batch.limit() - 1) ^ 1));
 
         fixture.produce("bad", batch, Acks.ALL);
-        fixture.produce("large", Batches.ofBytes((1 << 20) - 200), Acks.LEADER);
+        fixture.produce("large", TestBatches.ofBytes((1 << 20) - 200), Acks.LEADER);
 
-        assertThat(fixture.answers.get("bad")).isInstanceOf(ProduceOutcome.CorruptBatch.class);
+        assertThat(fixture.outcomes.get("bad")).isInstanceOf(ProduceOutcome.CorruptBatch.class);
         assertThat(fixture.released).containsExactly("bad", "large");
-        assertThat(fixture.answers.get("large")).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(fixture.outcomes.get("large")).isInstanceOf(ProduceOutcome.Accepted.class);
     }
 
     @Test
-    void aParkedFetchIsGivenTheRecordThatItWaitedFor() {
+    void parkedFetchCompletesWhenRecordIsCommitted() {
         var parked = fixture.fetch(0, true);
         assertThat(parked).isEmpty();
 
-        fixture.produce("a", Batches.of("one"), Acks.ALL);
+        fixture.produce("a", TestBatches.of("one"), Acks.ALL);
         assertThat(parked).isEmpty();
         fixture.settle();
 
         assertThat(parked).hasSize(1);
         var data = (FetchOutcome.Data) parked.getFirst();
-        assertThat(Batches.values(data.slice().buffer())).containsExactly("one");
+        assertThat(TestBatches.values(data.slice().buffer())).containsExactly("one");
         assertThat(data.highWatermark()).isEqualTo(1);
     }
 
     @Test
     void leaderReportsCorruptBatchToReaderThatAllowsFollowers() {
         // The second batch seals the first segment, whose checksums are then verified on reads.
-        fixture.produce("a", Batches.ofBytes(40_000), Acks.ALL);
-        fixture.produce("b", Batches.ofBytes(40_000), Acks.ALL);
+        fixture.produce("a", TestBatches.ofBytes(40_000), Acks.ALL);
+        fixture.produce("b", TestBatches.ofBytes(40_000), Acks.ALL);
         fixture.settle();
         var segment = fixture.partition.log().segments().getFirst();
-        assertThat(fixture.disk.rot(segment.file(), (int) segment.sizeBytes() - 2, 1)).isTrue();
+        assertThat(fixture.disk.corrupt(segment.file(), (int) segment.sizeBytes() - 2, 1)).isTrue();
         var outcomes = new ArrayList<FetchOutcome>();
 
         fixture.partition.fetch(
-                new FetchCommand(0, 100, OptionalInt.empty(), false, true), outcomes::add);
+                new FetchParams(0, 100, OptionalInt.empty(), false, true), outcomes::add);
 
         assertThat(outcomes).singleElement().isInstanceOf(FetchOutcome.Corrupt.class);
     }
 
     @Test
     void logAppendTimeIgnoresReorderedClockReadingsButFollowsACorrectedClock() {
-        useLogAppendTime(Retention.FOREVER);
+        useLogAppendTime(RetentionPolicy.FOREVER);
 
         for (long behindMs : List.of(0L, 5L, 60_000L)) {
-            fixture.wallMs = Batches.WALL_MS - behindMs;
-            fixture.produce("at-" + behindMs, Batches.at(1, "x"), Acks.LEADER);
+            fixture.wallMs = TestBatches.WALL_MS - behindMs;
+            fixture.produce("at-" + behindMs, TestBatches.at(1, "x"), Acks.LEADER);
         }
 
-        assertThat(fixture.receipt("at-5").logAppendTimeMs()).isEqualTo(Batches.WALL_MS);
+        assertThat(fixture.receipt("at-5").logAppendTimeMs()).isEqualTo(TestBatches.WALL_MS);
         assertThat(fixture.receipt("at-60000").logAppendTimeMs()).isEqualTo(fixture.wallMs);
     }
 
     @Test
     void retentionUsesLogAppendTimeInsteadOfProducerTimestamps() {
-        useLogAppendTime(new Retention(1_000, -1));
-        fixture.produce("past", Batches.at(1, "x"), Acks.ALL);
+        useLogAppendTime(new RetentionPolicy(1_000, -1));
+        fixture.produce("past", TestBatches.at(1, "x"), Acks.ALL);
         fixture.settle();
         fixture.partition.clean();
         fixture.settle();
         assertThat(fixture.partition.status().logStartOffset()).isZero();
-        fixture.produce("future", Batches.at(Long.MAX_VALUE, "x"), Acks.ALL);
+        fixture.produce("future", TestBatches.at(Long.MAX_VALUE, "x"), Acks.ALL);
         fixture.settle();
 
         fixture.wallMs += 1_001;
@@ -211,31 +211,31 @@ class LocalPartitionTest {
         assertThat(fixture.partition.status().logStartOffset()).isEqualTo(2);
     }
 
-    private void useLogAppendTime(Retention retention) {
+    private void useLogAppendTime(RetentionPolicy retention) {
         fixture.lead(
                 1,
                 new PartitionConfig(Durability.FSYNC, 1, 0, 0, Integer.MAX_VALUE, true),
-                new LogConfig(64 << 10, 1L << 40, 4 << 10, true, retention, Compaction.OFF));
+                new LogConfig(64 << 10, 1L << 40, 4 << 10, true, retention, CompactionConfig.OFF));
     }
 
     @Test
-    void aWithdrawnFetchHearsNothing() {
+    void cancelledFetchIsNeverCompleted() {
         var outcomes = new ArrayList<FetchOutcome>();
         var pending =
                 fixture.partition.fetch(
-                        new FetchCommand(0, 100, OptionalInt.empty(), true), outcomes::add);
+                        new FetchParams(0, 100, OptionalInt.empty(), true), outcomes::add);
 
         assertThat(pending.cancel()).isTrue();
         assertThat(pending.cancel()).isFalse();
-        fixture.produce("a", Batches.of("one"), Acks.ALL);
+        fixture.produce("a", TestBatches.of("one"), Acks.ALL);
         fixture.settle();
 
         assertThat(outcomes).isEmpty();
     }
 
     @Test
-    void refusesOffsetsThatNoRecordHas() {
-        fixture.produce("a", Batches.of("one"), Acks.ALL);
+    void rejectsOutOfRangeOffsets() {
+        fixture.produce("a", TestBatches.of("one"), Acks.ALL);
         fixture.settle();
 
         assertThat(fixture.fetch(2, true).getFirst())
@@ -247,125 +247,124 @@ class LocalPartitionTest {
     }
 
     @Test
-    void answersWhereAPositionIs() {
-        fixture.produce("a", Batches.at(Batches.WALL_MS + 100, "1", "2", "3"), Acks.ALL);
-        fixture.produce("b", Batches.at(Batches.WALL_MS + 200, "4"), Acks.ALL);
+    void listsEarliestLatestAndTimestampOffsets() {
+        fixture.produce("a", TestBatches.at(TestBatches.WALL_MS + 100, "1", "2", "3"), Acks.ALL);
+        fixture.produce("b", TestBatches.at(TestBatches.WALL_MS + 200, "4"), Acks.ALL);
         fixture.settle();
 
-        assertThat(list(new OffsetQuestion.Earliest())).isEqualTo(found(0, OptionalLong.empty()));
-        assertThat(list(new OffsetQuestion.Latest())).isEqualTo(found(4, OptionalLong.empty()));
-        var time = Batches.WALL_MS + 102;
-        assertThat(list(new OffsetQuestion.AtTimestamp(time)))
+        assertThat(list(new OffsetQuery.Earliest())).isEqualTo(found(0, OptionalLong.empty()));
+        assertThat(list(new OffsetQuery.Latest())).isEqualTo(found(4, OptionalLong.empty()));
+        var time = TestBatches.WALL_MS + 102;
+        assertThat(list(new OffsetQuery.ForTimestamp(time)))
                 .isEqualTo(found(2, OptionalLong.of(time)));
-        assertThat(list(new OffsetQuestion.AtTimestamp(time + 1)))
-                .isEqualTo(found(3, OptionalLong.of(Batches.WALL_MS + 200)));
-        assertThat(list(new OffsetQuestion.AtTimestamp(Batches.WALL_MS + 201)))
+        assertThat(list(new OffsetQuery.ForTimestamp(time + 1)))
+                .isEqualTo(found(3, OptionalLong.of(TestBatches.WALL_MS + 200)));
+        assertThat(list(new OffsetQuery.ForTimestamp(TestBatches.WALL_MS + 201)))
                 .isEqualTo(found(4, OptionalLong.empty()));
     }
 
     @Test
-    void theNewestRecordIsFoundWhereverItIs() {
-        assertThat(list(new OffsetQuestion.Newest()))
+    void listsOffsetOfMaxTimestamp() {
+        assertThat(list(new OffsetQuery.MaxTimestamp()))
                 .isEqualTo(new ListOffsetsOutcome.Found(0, OptionalLong.empty(), 1, 0, 0));
-        fixture.produce("a", Batches.at(Batches.WALL_MS + 100, "1", "2"), Acks.ALL);
-        fixture.produce("b", Batches.at(Batches.WALL_MS + 101, "3"), Acks.ALL);
-        fixture.produce("c", Batches.at(Batches.WALL_MS, "4"), Acks.ALL);
+        fixture.produce("a", TestBatches.at(TestBatches.WALL_MS + 100, "1", "2"), Acks.ALL);
+        fixture.produce("b", TestBatches.at(TestBatches.WALL_MS + 101, "3"), Acks.ALL);
+        fixture.produce("c", TestBatches.at(TestBatches.WALL_MS, "4"), Acks.ALL);
         fixture.settle();
 
         // The first of two that are as new.
-        assertThat(list(new OffsetQuestion.Newest()))
-                .isEqualTo(found(1, OptionalLong.of(Batches.WALL_MS + 101)));
+        assertThat(list(new OffsetQuery.MaxTimestamp()))
+                .isEqualTo(found(1, OptionalLong.of(TestBatches.WALL_MS + 101)));
     }
 
     @Test
-    void anEpochEndsWhereTheLogDoesAsLongAsNoOtherWrote() {
-        fixture.produce("a", Batches.of("one"), Acks.ALL);
+    void currentEpochEndsAtLogEnd() {
+        fixture.produce("a", TestBatches.of("one"), Acks.ALL);
         fixture.settle();
 
-        assertThat(list(new OffsetQuestion.EndOfEpoch(1)))
+        assertThat(list(new OffsetQuery.EndOfEpoch(1)))
                 .isEqualTo(new ListOffsetsOutcome.Found(1, OptionalLong.empty(), 1, 0, 1));
-        assertThat(list(new OffsetQuestion.EndOfEpoch(2)))
-                .isEqualTo(new ListOffsetsOutcome.Unknown());
+        assertThat(list(new OffsetQuery.EndOfEpoch(2))).isEqualTo(new ListOffsetsOutcome.Unknown());
     }
 
     @Test
-    void aRecordIsFoundByItsTimeHoweverWellItsBatchCompresses() {
+    void findsTimestampInHighlyCompressedBatch() {
         var values = new String[100];
         Arrays.fill(values, "x".repeat(5_000));
-        fixture.produce("a", Batches.of("first"), Acks.ALL);
-        fixture.produce("b", Batches.compressedAt(Batches.WALL_MS + 100, values), Acks.ALL);
+        fixture.produce("a", TestBatches.of("first"), Acks.ALL);
+        fixture.produce("b", TestBatches.compressedAt(TestBatches.WALL_MS + 100, values), Acks.ALL);
         fixture.settle();
 
-        assertThat(list(new OffsetQuestion.AtTimestamp(Batches.WALL_MS + 150)))
+        assertThat(list(new OffsetQuery.ForTimestamp(TestBatches.WALL_MS + 150)))
                 .isEqualTo(
                         new ListOffsetsOutcome.Found(
-                                51, OptionalLong.of(Batches.WALL_MS + 150), 1, 0, 101));
+                                51, OptionalLong.of(TestBatches.WALL_MS + 150), 1, 0, 101));
     }
 
     private static ListOffsetsOutcome found(long offset, OptionalLong timestampMs) {
         return new ListOffsetsOutcome.Found(offset, timestampMs, 1, 0, 4);
     }
 
-    private ListOffsetsOutcome list(OffsetQuestion question) {
+    private ListOffsetsOutcome list(OffsetQuery query) {
         var outcomes = new ArrayList<ListOffsetsOutcome>();
-        fixture.partition.listOffsets(question, OptionalInt.empty(), outcomes::add);
+        fixture.partition.listOffsets(query, OptionalInt.empty(), outcomes::add);
         return outcomes.getFirst();
     }
 
     @Test
-    void aReaderThatKnowsANewerEpochIsRefused() {
+    void rejectsReaderWithNewerEpoch() {
         var outcomes = new ArrayList<Object>();
 
-        fixture.partition.fetch(new FetchCommand(99, 100, OptionalInt.of(2), true), outcomes::add);
-        fixture.partition.listOffsets(
-                new OffsetQuestion.Latest(), OptionalInt.of(2), outcomes::add);
+        fixture.partition.fetch(new FetchParams(99, 100, OptionalInt.of(2), true), outcomes::add);
+        fixture.partition.listOffsets(new OffsetQuery.Latest(), OptionalInt.of(2), outcomes::add);
 
-        var hint = new NotLeader(1, 1);
+        var hint = new NotLeaderHint(1, 1);
         assertThat(outcomes)
                 .containsExactly(
-                        new FetchOutcome.Refused(hint), new ListOffsetsOutcome.Refused(hint));
+                        new FetchOutcome.Rejected(hint), new ListOffsetsOutcome.Rejected(hint));
     }
 
     @Test
-    void nothingIsRemovedForItsAgeWhileTheClockIsDoubted() {
+    void suspendsTimeRetentionWhileClockIsUnreliable() {
         var dayMs = 86_400_000L;
-        var retention = new Retention(dayMs, -1);
+        var retention = new RetentionPolicy(dayMs, -1);
         fixture.lead(
                 2,
                 Durability.FSYNC,
-                new LogConfig(64 << 10, 1_000_000_000L, 4 << 10, true, retention, Compaction.OFF));
+                new LogConfig(
+                        64 << 10, 1_000_000_000L, 4 << 10, true, retention, CompactionConfig.OFF));
         for (var i = 0; i < 8; i++) {
-            fixture.produce("old" + i, Batches.ofBytes(20_000), Acks.ALL);
+            fixture.produce("old" + i, TestBatches.ofBytes(20_000), Acks.ALL);
             fixture.settle();
         }
 
         fixture.wallMs += 30 * dayMs;
-        fixture.isClockRight = false;
+        fixture.isClockReliable = false;
         fixture.partition.clean();
         fixture.settle();
         assertThat(fixture.partition.log().logStartOffset()).isZero();
 
-        fixture.isClockRight = true;
+        fixture.isClockReliable = true;
         fixture.partition.clean();
         fixture.settle();
         assertThat(fixture.partition.log().logStartOffset()).isPositive();
     }
 
     @Test
-    void aFullDiskRefusesWritesAndKeepsReadsAndRecoversWhenSpaceReturns() {
-        fixture.produce("a", Batches.of("kept"), Acks.ALL);
+    void fullDiskRejectsWritesServesReadsAndRecovers() {
+        fixture.produce("a", TestBatches.of("kept"), Acks.ALL);
         fixture.settle();
         fixture.disk.limitTo(0);
 
         for (var i = 0; i < 8; i++) {
-            fixture.produce("full" + i, Batches.ofBytes(10_000), Acks.ALL);
+            fixture.produce("full" + i, TestBatches.ofBytes(10_000), Acks.ALL);
             fixture.settle();
         }
 
-        assertThat(fixture.answers.values())
+        assertThat(fixture.outcomes.values())
                 .anySatisfy(
-                        answer ->
-                                assertThat(answer)
+                        outcome ->
+                                assertThat(outcome)
                                         .isInstanceOfSatisfying(
                                                 ProduceOutcome.LogDirFull.class,
                                                 full ->
@@ -377,7 +376,7 @@ class LocalPartitionTest {
         fixture.disk.limitTo(Long.MAX_VALUE);
         fixture.tick();
         fixture.settle();
-        fixture.produce("after", Batches.of("again"), Acks.ALL);
+        fixture.produce("after", TestBatches.of("again"), Acks.ALL);
         fixture.settle();
         assertThat(fixture.receipt("after").durability()).isEqualTo(Durability.FSYNC);
         assertThat(fixture.read(0)).endsWith("again");
@@ -385,88 +384,88 @@ class LocalPartitionTest {
     }
 
     @Test
-    void aProducerHearsOfMissingDescriptorsAsOfPressureAndIsTakenLater() {
-        fixture.disk.refuseToOpen(_ -> true);
+    void descriptorExhaustionReturnsOverloadedAndRecovers() {
+        fixture.disk.failOpensOf(_ -> true);
         fixture.disk.inject(
                 operation -> {
                     if (operation.kind() == DiskOperation.Kind.CREATE) {
                         throw new LogException.ResourcesExhaustedException(
                                 operation.path(), "create", new IOException("Too many open files"));
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
-        fixture.produce("refused", Batches.of("a"), Acks.ALL);
+        fixture.produce("refused", TestBatches.of("a"), Acks.ALL);
         fixture.settle();
 
-        assertThat(fixture.answers.get("refused"))
+        assertThat(fixture.outcomes.get("refused"))
                 .isEqualTo(new ProduceOutcome.Overloaded("file descriptors or memory"));
-        fixture.disk.refuseToOpen(_ -> false);
-        fixture.disk.inject(_ -> new Fault.None());
-        fixture.produce("taken", Batches.of("b"), Acks.ALL);
+        fixture.disk.failOpensOf(_ -> false);
+        fixture.disk.inject(_ -> new DiskFault.None());
+        fixture.produce("taken", TestBatches.of("b"), Acks.ALL);
         fixture.settle();
         assertThat(fixture.receipt("taken").baseOffset()).isZero();
         assertThat(fixture.failures).isEmpty();
     }
 
     @Test
-    void whatAFullDiskLeftOfARefusedBatchIsNotTakenByTheNextProcess() {
+    void restartIgnoresBytesOfBatchRejectedByFullDisk() {
         var fixture = PartitionFixture.leading();
-        fixture.produce("a", Batches.of("1"), Acks.ALL);
+        fixture.produce("a", TestBatches.of("1"), Acks.ALL);
         fixture.settle();
-        var refused = Batches.of("2");
-        RecordBatch.stamp(refused, 0, 1, 1);
+        var rejected = TestBatches.of("2");
+        RecordBatch.stamp(rejected, 0, 1, 1);
         fixture.disk.inject(
                 operation -> {
                     if (operation.kind() == DiskOperation.Kind.WRITE
                             && operation.path().toString().endsWith(".log")) {
                         throw new LogException.DiskFullException(operation.path(), 0, null);
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
-        fixture.produce("b", refused.duplicate(), Acks.ALL);
+        fixture.produce("b", rejected.duplicate(), Acks.ALL);
         fixture.settle();
 
-        assertThat(fixture.answers.get("b")).isInstanceOf(ProduceOutcome.LogDirFull.class);
-        fixture.disk.inject(_ -> new Fault.None());
+        assertThat(fixture.outcomes.get("b")).isInstanceOf(ProduceOutcome.LogDirFull.class);
+        fixture.disk.inject(_ -> new DiskFault.None());
         var segment = fixture.partition.log().segments().getLast();
         try (var file = fixture.disk.open(segment.file())) {
-            file.write(segment.sizeBytes(), refused);
+            file.write(segment.sizeBytes(), rejected);
         }
         var next = new PartitionFixture(fixture.disk.restarted());
         assertThat(next.partition.log().logEndOffset()).isEqualTo(1);
     }
 
     @Test
-    void theFirstFailedFlushEndsAllAcknowledgementsAndNoReads() {
-        fixture.produce("a", Batches.of("kept"), Acks.ALL);
+    void failedFlushStopsAcknowledgementsButNotReads() {
+        fixture.produce("a", TestBatches.of("kept"), Acks.ALL);
         fixture.settle();
         fixture.disk.inject(
                 operation ->
                         operation.kind() == DiskOperation.Kind.FLUSH
-                                ? new Fault.IoError()
-                                : new Fault.None());
-        fixture.produce("lost", Batches.of("lost"), Acks.ALL);
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
+        fixture.produce("lost", TestBatches.of("lost"), Acks.ALL);
         fixture.settle();
-        fixture.disk.inject(_ -> new Fault.None());
+        fixture.disk.inject(_ -> new DiskFault.None());
 
-        fixture.produce("later", Batches.of("later"), Acks.LEADER);
+        fixture.produce("later", TestBatches.of("later"), Acks.LEADER);
         fixture.settle();
 
-        assertThat(fixture.answers.get("lost")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
-        assertThat(fixture.answers.get("later")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
+        assertThat(fixture.outcomes.get("lost")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
+        assertThat(fixture.outcomes.get("later")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
         assertThat(fixture.failures).isNotEmpty();
         assertThat(fixture.partition.status().offlineReason()).isPresent();
         var data = (FetchOutcome.Data) fixture.fetch(0, false).getFirst();
-        assertThat(Batches.values(data.slice().buffer())).containsExactly("kept");
+        assertThat(TestBatches.values(data.slice().buffer())).containsExactly("kept");
         assertThat(fixture.fetch(1, true).getFirst())
                 .isInstanceOf(FetchOutcome.LogDirOffline.class);
     }
 
     @Test
-    void aReplicatedTopicIsFlushedByTheTickAndNotBefore() {
+    void replicatedTopicFlushesOnlyOnTick() {
         var lazy = PartitionFixture.leading(new SimulatedDisk(), 1, Durability.REPLICATED);
 
-        lazy.produce("a", Batches.of("one"), Acks.ALL);
+        lazy.produce("a", TestBatches.of("one"), Acks.ALL);
 
         assertThat(lazy.receipt("a").durability()).isEqualTo(Durability.REPLICATED);
         assertThat(lazy.flushes).isEmpty();
@@ -477,8 +476,8 @@ class LocalPartitionTest {
     }
 
     @Test
-    void drainsThenClosesAndTouchesTheLogNoMore() {
-        fixture.produce("a", Batches.of("one"), Acks.ALL);
+    void rejectsRequestsAfterDrainAndClose() {
+        fixture.produce("a", TestBatches.of("one"), Acks.ALL);
 
         var drained = fixture.partition.drain();
         fixture.runWorkers();
@@ -490,60 +489,60 @@ class LocalPartitionTest {
         assertThat(idle).isDone();
 
         fixture.partition.log().close();
-        fixture.produce("late", Batches.of("late"), Acks.ALL);
+        fixture.produce("late", TestBatches.of("late"), Acks.ALL);
         fixture.settle();
-        assertThat(fixture.answers).containsEntry("late", new ProduceOutcome.Closed(false));
+        assertThat(fixture.outcomes).containsEntry("late", new ProduceOutcome.Closed(false));
         assertThat(fixture.fetch(0, true)).containsExactly(new FetchOutcome.Closed());
         assertThat(fixture.receipt("a").baseOffset()).isZero();
     }
 
     @Test
-    void closingWhileAFlushRunsWaitsForIt() {
-        fixture.produce("a", Batches.of("one"), Acks.ALL);
+    void closeWaitsForRunningFlush() {
+        fixture.produce("a", TestBatches.of("one"), Acks.ALL);
 
         var idle = fixture.partition.close();
         fixture.runWorkers();
 
-        assertThat(fixture.answers).containsEntry("a", new ProduceOutcome.Closed(true));
+        assertThat(fixture.outcomes).containsEntry("a", new ProduceOutcome.Closed(true));
         assertThat(idle).isNotDone();
         fixture.runFlush();
         assertThat(idle).isDone();
     }
 
     @Test
-    void aFullMailboxIsSaidToTheSender() {
-        var inFront = new ArrayList<String>();
+    void fullMailboxReturnsOverloaded() {
+        var completedEarly = new ArrayList<String>();
         // Everything comes while a turn runs, so nothing is taken meanwhile.
         fixture.partition.produce(
-                Batches.command(Batches.of("x"), Acks.LEADER),
+                TestBatches.command(TestBatches.of("x"), Acks.LEADER),
                 _ -> {
-                    for (var i = 0; i <= PartitionServices.MAILBOX_CAPACITY; i++) {
-                        fixture.produce("p" + i, Batches.of("y"), Acks.LEADER);
+                    for (var i = 0; i <= PartitionContext.MAILBOX_CAPACITY; i++) {
+                        fixture.produce("p" + i, TestBatches.of("y"), Acks.LEADER);
                     }
-                    inFront.addAll(fixture.answers.keySet());
+                    completedEarly.addAll(fixture.outcomes.keySet());
                 });
 
-        assertThat(inFront).isNotEmpty();
-        assertThat(fixture.answers.get(inFront.getFirst()))
+        assertThat(completedEarly).isNotEmpty();
+        assertThat(fixture.outcomes.get(completedEarly.getFirst()))
                 .isEqualTo(new ProduceOutcome.Overloaded("partition queue"));
         fixture.settle();
-        assertThat(fixture.answers).hasSize(PartitionServices.MAILBOX_CAPACITY + 1);
+        assertThat(fixture.outcomes).hasSize(PartitionContext.MAILBOX_CAPACITY + 1);
     }
 
     @Test
-    void aListenerThatThrowsHarmsNobody() {
+    void throwingListenerDoesNotAffectPartition() {
         fixture.partition.produce(
-                Batches.command(Batches.of("x"), Acks.LEADER),
+                TestBatches.command(TestBatches.of("x"), Acks.LEADER),
                 _ -> {
                     throw new IllegalStateException("listener");
                 });
         fixture.partition.fetch(
-                new FetchCommand(0, 100, OptionalInt.empty(), true),
+                new FetchParams(0, 100, OptionalInt.empty(), true),
                 _ -> {
                     throw new IllegalStateException("listener");
                 });
 
-        fixture.produce("next", Batches.of("y"), Acks.ALL);
+        fixture.produce("next", TestBatches.of("y"), Acks.ALL);
         fixture.settle();
 
         assertThat(fixture.receipt("next").baseOffset()).isEqualTo(1);
@@ -552,7 +551,7 @@ class LocalPartitionTest {
 
     @Test
     void idempotenceHoldsAcrossARestart() {
-        fixture.produce("a", Batches.sequenced(7, 0, 0, "1", "2"), Acks.ALL);
+        fixture.produce("a", TestBatches.sequenced(7, 0, 0, "1", "2"), Acks.ALL);
         fixture.settle();
         var restarted =
                 PartitionFixture.leading(
@@ -560,22 +559,22 @@ class LocalPartitionTest {
                         2,
                         Durability.FSYNC);
 
-        restarted.produce("again", Batches.sequenced(7, 0, 0, "1", "2"), Acks.ALL);
-        restarted.produce("next", Batches.sequenced(7, 0, 2, "3"), Acks.ALL);
-        restarted.produce("gap", Batches.sequenced(7, 0, 9, "x"), Acks.ALL);
+        restarted.produce("again", TestBatches.sequenced(7, 0, 0, "1", "2"), Acks.ALL);
+        restarted.produce("next", TestBatches.sequenced(7, 0, 2, "3"), Acks.ALL);
+        restarted.produce("gap", TestBatches.sequenced(7, 0, 9, "x"), Acks.ALL);
         restarted.settle();
 
         assertThat(restarted.receipt("again").baseOffset()).isZero();
         assertThat(restarted.receipt("again").duplicate()).isTrue();
         assertThat(restarted.receipt("next").baseOffset()).isEqualTo(2);
-        assertThat(restarted.answers)
+        assertThat(restarted.outcomes)
                 .containsEntry("gap", new ProduceOutcome.OutOfOrderSequence(7, 3, 9));
         assertThat(restarted.read(0)).isEqualTo(List.of("1", "2", "3"));
     }
 
     @Test
-    void aPartitionThatGetsNoTurnsIsNotBuriedInTicks() {
-        fixture.produce("a", Batches.of("waits for its flush"), Acks.ALL);
+    void queuesAtMostOneTick() {
+        fixture.produce("a", TestBatches.of("waits for its flush"), Acks.ALL);
 
         for (var i = 0; i < 100; i++) {
             fixture.partition.tick();

@@ -8,22 +8,22 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
-import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.Cleaner;
 import dev.weir.replica.Clocks;
-import dev.weir.replica.FetchCommand;
+import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.Assignment;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.Receipt;
+import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
 
@@ -53,41 +53,41 @@ public final class PartitionFixture {
     final ArrayDeque<Runnable> workers = new ArrayDeque<>();
     public final ArrayDeque<Runnable> flushes = new ArrayDeque<>();
     final List<LogException> failures = new ArrayList<>();
-    final Map<String, ProduceOutcome> answers = new LinkedHashMap<>();
+    final Map<String, ProduceOutcome> outcomes = new LinkedHashMap<>();
     final List<String> released = new ArrayList<>();
     long nowNs;
-    long wallMs = Batches.WALL_MS;
-    boolean isClockRight = true;
+    long wallMs = TestBatches.WALL_MS;
+    boolean isClockReliable = true;
 
     public PartitionFixture(SimulatedDisk disk) {
         this.disk = disk;
         if (!disk.exists(DIRECTORY)) {
             disk.createDirectories(DIRECTORY);
             disk.syncDirectory(Path.of("/"));
-            new DirectoryIdentity(new UUID(3, 4), 1, new UUID(5, 6)).writeTo(disk, DIRECTORY);
+            new LogDirectoryIdentity(new UUID(3, 4), 1, new UUID(5, 6)).writeTo(disk, DIRECTORY);
         }
         directory =
                 LogDirectory.open(disk, DIRECTORY, SMALL, Runnable::run, new NonceSequence()::next);
-        var services =
-                new PartitionServices(
+        var context =
+                new PartitionContext(
                         new ReplicaIdentity(1, INCARNATION, new UUID(5, 6)),
-                        new PartitionThreads(
+                        new PartitionExecutors(
                                 workers::add,
                                 Runnable::run,
                                 Runnable::run,
-                                new Cleaner(Runnable::run)),
+                                new CompactionScheduler(Runnable::run)),
                         new FlushScheduler(flushes::add, 1),
                         PartitionPorts.NONE,
                         failures::add,
                         () -> {},
-                        new Clocks(() -> nowNs, () -> wallMs, () -> isClockRight),
+                        new Clocks(() -> nowNs, () -> wallMs, () -> isClockReliable),
                         ReplicaLimits.DEFAULT,
-                        PartitionServices.MAILBOX_CAPACITY,
+                        PartitionContext.MAILBOX_CAPACITY,
                         1 << 20);
         var log =
                 PartitionLog.open(
                         directory, ID, new LogConfig(64 << 10, 1_000_000_000L, 4 << 10), wallMs);
-        partition = new LocalPartition(log, 0, services);
+        partition = new LocalPartition(log, 0, context);
     }
 
     private static final class NonceSequence {
@@ -115,13 +115,13 @@ public final class PartitionFixture {
     public void lead(int epoch, Durability durability, LogConfig config) {
         lead(
                 epoch,
-                new PartitionConfig(durability, 1, PartitionConfig.TIMESTAMP_AHEAD_MAX_MS),
+                new PartitionConfig(durability, 1, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS),
                 config);
     }
 
     void lead(int epoch, PartitionConfig partitionConfig, LogConfig config) {
         partition.applyImage(
-                new Assignment(
+                new PartitionAssignment(
                         1,
                         epoch,
                         epoch,
@@ -137,7 +137,7 @@ public final class PartitionFixture {
 
     void produce(String name, ByteBuffer batch, Acks acks) {
         partition.produce(
-                Batches.command(batch, acks),
+                TestBatches.command(batch, acks),
                 new ProduceListener() {
                     @Override
                     public void onBatchReleased() {
@@ -146,17 +146,17 @@ public final class PartitionFixture {
 
                     @Override
                     public void onOutcome(ProduceOutcome outcome) {
-                        if (answers.put(name, outcome) != null) {
+                        if (outcomes.put(name, outcome) != null) {
                             throw new AssertionError(name + " was answered twice");
                         }
                     }
                 });
     }
 
-    List<FetchOutcome> fetch(long offset, boolean waits) {
+    List<FetchOutcome> fetch(long offset, boolean waitForData) {
         var outcomes = new ArrayList<FetchOutcome>();
         partition.fetch(
-                new FetchCommand(offset, 1 << 20, OptionalInt.empty(), waits), outcomes::add);
+                new FetchParams(offset, 1 << 20, OptionalInt.empty(), waitForData), outcomes::add);
         return outcomes;
     }
 
@@ -168,7 +168,7 @@ public final class PartitionFixture {
             if (data.slice().sizeBytes() == 0) {
                 return values;
             }
-            values.addAll(Batches.values(data.slice().buffer()));
+            values.addAll(TestBatches.values(data.slice().buffer()));
             next = data.slice().nextOffset();
             data.slice().release();
         }
@@ -201,10 +201,10 @@ public final class PartitionFixture {
         runWorkers();
     }
 
-    Receipt receipt(String name) {
-        if (answers.get(name) instanceof ProduceOutcome.Accepted(Receipt receipt)) {
+    ProduceReceipt receipt(String name) {
+        if (outcomes.get(name) instanceof ProduceOutcome.Accepted(ProduceReceipt receipt)) {
             return receipt;
         }
-        throw new AssertionError(name + " was answered " + answers.get(name));
+        throw new AssertionError(name + " was answered " + outcomes.get(name));
     }
 }

@@ -7,20 +7,20 @@ import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.checkpoint.BootId;
-import dev.weir.log.checkpoint.DirectoryIdentity;
-import dev.weir.log.checkpoint.FailedMarker;
+import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
-import dev.weir.log.sim.Fault;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.Assignment;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.shell.Batches;
+import dev.weir.replica.shell.TestBatches;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,33 +46,34 @@ class DataDirectoriesTest {
 
     private final List<UUID> reported = new CopyOnWriteArrayList<>();
     private Path main;
-    private Path further;
+    private Path extra;
     private long offset;
 
     @BeforeEach
     void format(@TempDir Path directory) {
         main = directory.resolve("main");
-        further = directory.resolve("further");
+        extra = directory.resolve("further");
         DataDirectory.format(
-                main, main.resolve("metadata"), new DirectoryIdentity(CLUSTER, 1, MAIN));
+                main, main.resolve("metadata"), new LogDirectoryIdentity(CLUSTER, 1, MAIN));
     }
 
-    private DataDirectories open(DirectoryOpener opener, Path... logDirs) {
+    private DataDirectories open(DirectoryOpener opener, Path... extraDirs) {
         return DataDirectories.open(
                 DataDirectoryConfig.of(main, CLUSTER, 1, 2),
-                List.of(logDirs),
+                List.of(extraDirs),
                 new DirectoryPorts(PartitionPorts.NONE, reported::add),
                 opener);
     }
 
     /// Registered, and with both partitions.
-    private DataDirectories start(Path... logDirs) {
-        return serving(open(DataDirectory::open, logDirs));
+    private DataDirectories start(Path... extraDirs) {
+        return serving(open(DataDirectory::open, extraDirs));
     }
 
     private DataDirectories serving(DataDirectories node) {
-        node.registered(++offset);
-        node.partitions().apply(offset, assigned(MAIN, node.start().directories().getLast()));
+        node.onRegistered(++offset);
+        node.partitions()
+                .apply(offset, assigned(MAIN, node.startupState().directories().getLast()));
         return node;
     }
 
@@ -84,7 +85,7 @@ class DataDirectoriesTest {
                                     new AssignedReplica(1, new UUID(9, 1), directories[p], true);
                             return new ReplicaChange.Assigned(
                                     new TopicIdPartition(TOPIC, p),
-                                    new Assignment(
+                                    new PartitionAssignment(
                                             1,
                                             1,
                                             1,
@@ -104,10 +105,10 @@ class DataDirectoriesTest {
     }
 
     private static ProduceOutcome produce(DataDirectories node, int partition) {
-        var answer = new CompletableFuture<ProduceOutcome>();
+        var result = new CompletableFuture<ProduceOutcome>();
         partition(node, partition)
-                .produce(Batches.command(Batches.of("a"), Acks.ALL), answer::complete);
-        return answer.orTimeout(20, TimeUnit.SECONDS).join();
+                .produce(TestBatches.command(TestBatches.of("a"), Acks.ALL), result::complete);
+        return result.orTimeout(20, TimeUnit.SECONDS).join();
     }
 
     private static Path files(Path directory, int partition) {
@@ -115,118 +116,119 @@ class DataDirectoriesTest {
     }
 
     @Test
-    void eachPartitionIsInTheDirectoryThatTheMetadataSay() {
-        try (var node = start(further)) {
+    void placesPartitionsInAssignedDirectories() {
+        try (var node = start(extra)) {
             assertThat(produce(node, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
             assertThat(produce(node, 1)).isInstanceOf(ProduceOutcome.Accepted.class);
 
             assertThat(node.partitions().all()).hasSize(2);
             assertThat(files(main, 0)).isDirectory();
             assertThat(files(main, 1)).doesNotExist();
-            assertThat(files(further, 1)).isDirectory();
+            assertThat(files(extra, 1)).isDirectory();
         }
-        try (var again = start(further)) {
+        try (var again = start(extra)) {
             assertThat(partition(again, 1).status().logEndOffset()).isEqualTo(1);
-            assertThat(again.start().older()).isEmpty();
-            assertThat(again.start().offline()).isEmpty();
-            assertThat(again.start().isSameBoot()).isTrue();
+            assertThat(again.startupState().stale()).isEmpty();
+            assertThat(again.startupState().offline()).isEmpty();
+            assertThat(again.startupState().isSameBoot()).isTrue();
         }
     }
 
     @Test
-    void aDiskThatFailsTakesOnlyItsPartitionsOut() {
+    void diskFailureAffectsOnlyItsPartitions() {
         var disk = new SimulatedDisk();
         DataDirectory.format(
                 disk,
-                further,
-                further.resolve("metadata"),
-                new DirectoryIdentity(CLUSTER, 1, UUID.randomUUID()));
+                extra,
+                extra.resolve("metadata"),
+                new LogDirectoryIdentity(CLUSTER, 1, UUID.randomUUID()));
         DirectoryOpener opener =
-                (at, ports, incarnation) ->
+                (config, ports, incarnation) ->
                         DataDirectory.open(
-                                at,
+                                config,
                                 new DataDirectory.Environment(
-                                        at.path().equals(further) ? disk : new RealDisk(),
+                                        config.path().equals(extra) ? disk : new RealDisk(),
                                         BootId.ofThisMachine(),
                                         Clocks.SYSTEM,
                                         incarnation,
                                         ports));
-        try (var node = serving(open(opener, further))) {
+        try (var node = serving(open(opener, extra))) {
             disk.inject(
                     operation ->
-                            operation.path().startsWith(further)
-                                    ? new Fault.IoError()
-                                    : new Fault.None());
+                            operation.path().startsWith(extra)
+                                    ? new DiskFault.IoError()
+                                    : new DiskFault.None());
 
             assertThat(produce(node, 1)).isInstanceOf(ProduceOutcome.LogDirOffline.class);
 
             assertThat(produce(node, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
-            assertThat(node.failed()).isEqualTo(1);
-            assertThat(reported).containsExactly(node.start().directories().getLast());
+            assertThat(node.failedCount()).isEqualTo(1);
+            assertThat(reported).containsExactly(node.startupState().directories().getLast());
         }
 
         // The disk took nothing any more, not even a mark of its failure.
-        disk.inject(_ -> new Fault.None());
-        assertThat(disk.exists(further.resolve(FailedMarker.FILE))).isFalse();
-        try (var mended = open(opener, further)) {
-            assertThat(mended.start().unproven())
-                    .containsExactly(mended.start().directories().getLast());
+        disk.inject(_ -> new DiskFault.None());
+        assertThat(disk.exists(extra.resolve(DiskFailureMarker.FILE))).isFalse();
+        try (var repaired = open(opener, extra)) {
+            assertThat(repaired.startupState().unverified())
+                    .containsExactly(repaired.startupState().directories().getLast());
         }
     }
 
     @Test
-    void oneThatIsEmptyNowIsOfflineUntilItIsBackOrGivenUp() throws IOException {
+    void emptyKnownDirectoryIsOfflineUntilRestoredOrRemoved() throws IOException {
         UUID id;
-        try (var node = start(further)) {
-            id = node.start().directories().getLast();
+        try (var node = start(extra)) {
+            id = node.startupState().directories().getLast();
             produce(node, 1);
         }
-        var disk = further.resolveSibling("unmounted");
-        Files.move(further, disk);
-        Files.createDirectory(further);
+        var disk = extra.resolveSibling("unmounted");
+        Files.move(extra, disk);
+        Files.createDirectory(extra);
 
-        try (var without = start(further)) {
-            assertThat(without.start().directories()).containsExactly(MAIN, id);
-            assertThat(without.start().offline()).containsExactly(id);
+        try (var without = start(extra)) {
+            assertThat(without.startupState().directories()).containsExactly(MAIN, id);
+            assertThat(without.startupState().offline()).containsExactly(id);
             assertThat(produce(without, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
             assertThat(produce(without, 1)).isInstanceOf(ProduceOutcome.LogDirOffline.class);
             assertThat(partition(without, 1).status().offlineReason().orElseThrow())
-                    .contains(further + " is empty", "mount");
+                    .contains(extra + " is empty", "mount");
         }
         try (var notNamed = start()) {
-            assertThat(notNamed.start().offline()).containsExactly(id);
+            assertThat(notNamed.startupState().offline()).containsExactly(id);
         }
 
-        Files.delete(further);
-        Files.move(disk, further);
-        try (var back = start(further)) {
-            assertThat(back.start().older()).containsExactly(id);
+        Files.delete(extra);
+        Files.move(disk, extra);
+        try (var back = start(extra)) {
+            assertThat(back.startupState().stale()).containsExactly(id);
             assertThat(partition(back, 1).status().logEndOffset()).isEqualTo(1);
         }
 
-        Files.delete(main.resolve(KnownDirectories.FILE));
-        try (var givenUp = open(DataDirectory::open)) {
-            assertThat(givenUp.start().directories()).containsExactly(MAIN);
+        Files.delete(main.resolve(ExtraDirectoriesFile.FILE));
+        try (var removed = open(DataDirectory::open)) {
+            assertThat(removed.startupState().directories()).containsExactly(MAIN);
         }
     }
 
     @Test
-    void anOlderCopyOfOneIsReportedAsSuch() throws IOException {
-        start(further).close();
-        var marker = further.resolve("running-marker");
+    void reportsStaleCopyOfDirectory() throws IOException {
+        start(extra).close();
+        var marker = extra.resolve("running-marker");
         var earlier = Files.readAllBytes(marker);
-        start(further).close();
-        start(further).close();
+        start(extra).close();
+        start(extra).close();
         Files.write(marker, earlier);
 
-        try (var node = open(DataDirectory::open, further)) {
-            assertThat(node.start().older()).containsExactly(node.start().directories().getLast());
+        try (var node = open(DataDirectory::open, extra)) {
+            assertThat(node.startupState().stale())
+                    .containsExactly(node.startupState().directories().getLast());
         }
     }
 
     @Test
-    void filesOfAPartitionThatAreInTwoDirectoriesStay() throws IOException {
-        try (var node = start(further)) {
+    void keepsPartitionFilesFoundInTwoDirectories() throws IOException {
+        try (var node = start(extra)) {
             produce(node, 1);
         }
         Files.createDirectory(files(main, 1));
@@ -234,10 +236,10 @@ class DataDirectoriesTest {
         var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
         var opened = new ArrayList<DataDirectory>();
         DirectoryOpener opener =
-                (at, ports, incarnation) -> {
+                (config, ports, incarnation) -> {
                     opened.add(
                             DataDirectory.open(
-                                    at,
+                                    config,
                                     new DataDirectory.Environment(
                                             new RealDisk(),
                                             BootId.ofThisMachine(),
@@ -247,11 +249,11 @@ class DataDirectoriesTest {
                     return opened.getLast();
                 };
 
-        try (var node = serving(open(opener, further))) {
+        try (var node = serving(open(opener, extra))) {
             opened.getFirst().strays().recordOrigin(new UUID(7, 7), 2, () -> 2);
             assertThat(node.orphans()).isEmpty();
-            nowMs[0] = Strays.PATIENCE_MS;
-            ((LocalPartitions) opened.getFirst().partitions()).removeStrays();
+            nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
+            ((DirectoryPartitions) opened.getFirst().partitions()).removeStrays();
 
             assertThat(partition(node, 1).status().logEndOffset()).isEqualTo(1);
             assertThat(files(main, 1)).isDirectory();
@@ -259,16 +261,16 @@ class DataDirectoriesTest {
     }
 
     @Test
-    void aCopyOfAnotherDirectoryIsNotUsed() throws IOException {
-        start(further).close();
-        var copy = further.resolveSibling("copy");
+    void ignoresDirectoryWithDuplicateId() throws IOException {
+        start(extra).close();
+        var copy = extra.resolveSibling("copy");
         Files.createDirectory(copy);
-        Files.copy(further.resolve("meta.properties"), copy.resolve("meta.properties"));
+        Files.copy(extra.resolve("meta.properties"), copy.resolve("meta.properties"));
 
-        try (var node = start(further, copy)) {
-            assertThat(node.start().directories()).hasSize(2);
-            assertThat(node.start().offline()).isEmpty();
-            assertThat(node.failed()).isEqualTo(1);
+        try (var node = start(extra, copy)) {
+            assertThat(node.startupState().directories()).hasSize(2);
+            assertThat(node.startupState().offline()).isEmpty();
+            assertThat(node.failedCount()).isEqualTo(1);
         }
     }
 }

@@ -9,29 +9,29 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
-import dev.weir.log.checkpoint.DirectoryIdentity;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
-import dev.weir.log.recovery.SetAsideLogs;
+import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
-import dev.weir.replica.FetchCommand;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
-import dev.weir.replica.clock.core.ClockDoubt;
-import dev.weir.replica.clock.core.ClockTrust;
+import dev.weir.replica.clock.core.ClockAnomaly;
+import dev.weir.replica.clock.core.ClockAnomalyDetector;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.Assignment;
-import dev.weir.replica.core.IsrOutcome;
-import dev.weir.replica.core.Lane;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.Receipt;
-import dev.weir.replica.shell.Batches;
+import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
-import dev.weir.replica.storage.DirectoryStart.LastStop;
+import dev.weir.replica.shell.TestBatches;
+import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +58,8 @@ class DataDirectoryTest {
 
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
-    private static final DirectoryIdentity IDENTITY = new DirectoryIdentity(CLUSTER, 1, DIRECTORY);
+    private static final LogDirectoryIdentity IDENTITY =
+            new LogDirectoryIdentity(CLUSTER, 1, DIRECTORY);
     private static final UUID TOPIC = new UUID(3, 3);
     private static final BootId BOOT = new BootId("boot-1");
 
@@ -97,7 +98,7 @@ class DataDirectoryTest {
     private static ReplicaChange assigned(int partition, int epoch) {
         return new ReplicaChange.Assigned(
                 id(partition),
-                new Assignment(
+                new PartitionAssignment(
                         1,
                         epoch,
                         epoch,
@@ -119,12 +120,12 @@ class DataDirectoryTest {
     }
 
     private static ProduceOutcome produce(Partition partition, String... values) {
-        var answer = new CompletableFuture<ProduceOutcome>();
-        partition.produce(Batches.command(Batches.of(values), Acks.ALL), answer::complete);
-        return answer.orTimeout(20, TimeUnit.SECONDS).join();
+        var result = new CompletableFuture<ProduceOutcome>();
+        partition.produce(TestBatches.command(TestBatches.of(values), Acks.ALL), result::complete);
+        return result.orTimeout(20, TimeUnit.SECONDS).join();
     }
 
-    private static Receipt accepted(Partition partition, String... values) {
+    private static ProduceReceipt accepted(Partition partition, String... values) {
         return ((ProduceOutcome.Accepted) produce(partition, values)).receipt();
     }
 
@@ -134,11 +135,11 @@ class DataDirectoryTest {
         var values = new ArrayList<String>();
         var next = offset;
         while (next < partition.status().highWatermark()) {
-            var answer = new CompletableFuture<FetchOutcome>();
+            var result = new CompletableFuture<FetchOutcome>();
             partition.fetch(
-                    new FetchCommand(next, 1 << 20, OptionalInt.empty(), true), answer::complete);
-            var data = (FetchOutcome.Data) answer.orTimeout(20, TimeUnit.SECONDS).join();
-            values.addAll(Batches.values(data.slice().buffer()));
+                    new FetchParams(next, 1 << 20, OptionalInt.empty(), true), result::complete);
+            var data = (FetchOutcome.Data) result.orTimeout(20, TimeUnit.SECONDS).join();
+            values.addAll(TestBatches.values(data.slice().buffer()));
             next = data.slice().nextOffset();
             data.slice().release();
         }
@@ -158,8 +159,8 @@ class DataDirectoryTest {
     @Test
     void recordsSurviveACleanStop() {
         try (var first = formatted()) {
-            assertThat(first.start().lastStop()).isEqualTo(LastStop.NEW);
-            first.registered(5);
+            assertThat(first.startupState().lastShutdown()).isEqualTo(LastShutdown.NEW);
+            first.onRegistered(5);
             first.partitions().apply(5, assigned(8, 1, 0));
             for (var p = 0; p < 8; p++) {
                 assertThat(accepted(partition(first, p), "a" + p, "b" + p).baseOffset()).isZero();
@@ -167,9 +168,9 @@ class DataDirectoryTest {
         }
 
         try (var second = open()) {
-            assertThat(second.start().lastStop()).isEqualTo(LastStop.CLEAN);
-            assertThat(second.start().directoryId()).isEqualTo(DIRECTORY);
-            second.registered(9);
+            assertThat(second.startupState().lastShutdown()).isEqualTo(LastShutdown.CLEAN);
+            assertThat(second.startupState().directoryId()).isEqualTo(DIRECTORY);
+            second.onRegistered(9);
             second.partitions().apply(9, assigned(8, 2, 0));
             for (var p = 0; p < 8; p++) {
                 assertThat(read(partition(second, p), 0)).containsExactly("a" + p, "b" + p);
@@ -179,16 +180,16 @@ class DataDirectoryTest {
     }
 
     @Test
-    void eventsAfterTheCloseAreAcceptedAndRequestsAreAnswered() {
+    void acceptsEventsAndCompletesRequestsAfterClose() {
         LocalPartition partition;
         try (var directory = formatted()) {
-            directory.registered(5);
+            directory.onRegistered(5);
             directory.partitions().apply(5, assigned(1, 1, 0));
             partition = (LocalPartition) partition(directory, 0);
         }
 
-        partition.isrAnswered(1, new IsrOutcome.Unknown());
-        partition.linkBroken(2, Lane.IN_SYNC);
+        partition.onIsrResponse(1, new AlterIsrOutcome.Unknown());
+        partition.onLinkBroken(2, ReplicationLane.IN_SYNC);
 
         assertThat(produce(partition, "late")).isEqualTo(new ProduceOutcome.Closed(false));
         assertThat(partition.report()).succeedsWithin(Duration.ofSeconds(60));
@@ -201,27 +202,27 @@ class DataDirectoryTest {
                         new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true),
                         new AssignedReplica(2, new UUID(8, 2), new UUID(7, 2), true));
         var assignment =
-                new Assignment(
+                new PartitionAssignment(
                         1, 1, 1, replicas, List.of(1, 2), List.of(), false, DeletionBoundary.NONE);
-        var answer = new CompletableFuture<ProduceOutcome>();
+        var result = new CompletableFuture<ProduceOutcome>();
         try (var directory = formatted()) {
-            directory.registered(5);
+            directory.onRegistered(5);
             var change =
                     new ReplicaChange.Assigned(
                             id(0), assignment, PartitionConfig.DEFAULT, LogConfig.DEFAULT);
             directory.partitions().apply(5, List.of(change));
             partition(directory, 0)
-                    .produce(Batches.command(Batches.of("a"), Acks.ALL), answer::complete);
+                    .produce(TestBatches.command(TestBatches.of("a"), Acks.ALL), result::complete);
         }
 
-        assertThat(answer).isCompletedWithValue(new ProduceOutcome.Closed(true));
+        assertThat(result).isCompletedWithValue(new ProduceOutcome.Closed(true));
         try (var reopened = open()) {
-            assertThat(reopened.start().lastStop()).isEqualTo(LastStop.CLEAN);
+            assertThat(reopened.startupState().lastShutdown()).isEqualTo(LastShutdown.CLEAN);
         }
     }
 
     @Test
-    void refusesADirectoryThatIsNotFormattedNotOursOrInUse() {
+    void rejectsUnformattedForeignOrLockedDirectory() {
         assertThatThrownBy(this::open).isInstanceOf(StorageException.NotFormatted.class);
         format();
         assertThatThrownBy(this::format).isInstanceOf(StorageException.AlreadyFormatted.class);
@@ -248,7 +249,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void formatsNoDirectoryThatHoldsSomethingItDoesNotKnow() throws IOException {
+    void formatRejectsNonEmptyDirectory() throws IOException {
         Files.createDirectories(path().resolve("orders-0"));
 
         assertThatThrownBy(this::format)
@@ -258,21 +259,21 @@ class DataDirectoryTest {
     }
 
     @Test
-    void formatsTheRootOfAFileSystemWithItsMetadataInIt() throws IOException {
+    void formatIgnoresLostAndFoundAndMetadataDirectory() throws IOException {
         Files.createDirectories(path().resolve("lost+found"));
         Files.createDirectories(path().resolve("metadata"));
 
         try (var directory = formatted()) {
-            assertThat(directory.start().directoryId()).isEqualTo(DIRECTORY);
+            assertThat(directory.startupState().directoryId()).isEqualTo(DIRECTORY);
         }
     }
 
     @Test
-    void takesNoImageBeforeItsRegistrationAndNoneThatIsOlder() {
+    void rejectsImageBeforeOrOlderThanRegistration() {
         try (var directory = formatted()) {
             assertThatThrownBy(() -> directory.partitions().apply(5, assigned(1, 1, 0)))
                     .isInstanceOf(IllegalStateException.class);
-            directory.registered(6);
+            directory.onRegistered(6);
             assertThatThrownBy(() -> directory.partitions().apply(5, assigned(1, 1, 0)))
                     .isInstanceOf(IllegalStateException.class);
             directory.partitions().apply(6, assigned(1, 1, 0));
@@ -281,65 +282,66 @@ class DataDirectoryTest {
     }
 
     @Test
-    void theMarkerTellsACrashOfTheProcessFromOneOfTheMachine() {
+    void distinguishesProcessCrashFromMachineCrash() {
         var simulated = new SimulatedDisk();
         var path = Path.of("/data");
         DataDirectory.format(simulated, path, path.resolve("metadata"), IDENTITY);
         simulated.syncDirectory(Path.of("/"));
         var first = open(simulated, path, BOOT, Clocks.SYSTEM);
-        first.registered(1);
+        first.onRegistered(1);
         var crashed = simulated.crashed(CrashPolicy.all());
         first.close();
 
         // Neither is confirmed, so the second start hears the same as the first.
         for (var attempt = 0; attempt < 2; attempt++) {
             var sameBoot = open(crashed, path, BOOT, Clocks.SYSTEM);
-            assertThat(sameBoot.start().lastStop()).isEqualTo(LastStop.PROCESS_CRASH);
+            assertThat(sameBoot.startupState().lastShutdown())
+                    .isEqualTo(LastShutdown.PROCESS_CRASH);
             sameBoot.close();
         }
         var otherBoot = open(crashed, path, new BootId("boot-2"), Clocks.SYSTEM);
-        assertThat(otherBoot.start().lastStop()).isEqualTo(LastStop.SYSTEM_CRASH);
+        assertThat(otherBoot.startupState().lastShutdown()).isEqualTo(LastShutdown.SYSTEM_CRASH);
         otherBoot.close();
     }
 
     @Test
-    void aRemovedPartitionIsGoneAndItsFilesToo() {
+    void removedPartitionIsClosedAndDeleted() {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
             accepted(partition(directory, 0), "a");
-            var gone = partition(directory, 0);
+            var removed = partition(directory, 0);
 
             directory.partitions().apply(2, List.of(new ReplicaChange.Removed(id(0))));
 
             assertThat(directory.partitions().find(id(0))).isEmpty();
             assertThat(directory.partitions().find(id(1))).isPresent();
-            assertThat(produce(gone, "late")).isInstanceOf(ProduceOutcome.Closed.class);
+            assertThat(produce(removed, "late")).isInstanceOf(ProduceOutcome.Closed.class);
             await(() -> !disk.exists(path().resolve(id(0).directoryName())));
             await(() -> disk.list(path()).stream().noneMatch(e -> e.toString().contains(".del")));
         }
     }
 
     @Test
-    void aNodeThatStartsWithItsClockAMonthAheadRemovesNothingForAnHour() {
+    void clockJumpAtStartupSuspendsExpiryForOneHour() {
         long nowMs = System.currentTimeMillis();
         long monthMs = TimeUnit.DAYS.toMillis(30);
         var monotonicMs = new long[1];
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(1, 1, 0));
             accepted(partition(directory, 0), "a");
         }
         var ahead = new Clocks(() -> monotonicMs[0] * 1_000_000, () -> nowMs + monthMs);
         try (var directory = open(disk, path(), BOOT, ahead)) {
             assertThat(directory.clock().mayExpire()).isFalse();
-            assertThat(directory.clock().doubt())
+            assertThat(directory.clock().anomaly())
                     .get()
-                    .extracting(ClockDoubt::text)
+                    .extracting(ClockAnomaly::description)
                     .asString()
                     .contains("30 days ahead");
 
-            monotonicMs[0] = ClockTrust.WAIT_MS;
+            monotonicMs[0] = ClockAnomalyDetector.JUMP_GRACE_MS;
             assertThat(directory.clock().mayExpire()).isTrue();
         }
         // What was not believed is not what the next start goes by.
@@ -351,7 +353,7 @@ class DataDirectoryTest {
     @Test
     void straysAreKeptForADay() {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
             directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
             accepted(partition(directory, 0), "a");
@@ -361,15 +363,15 @@ class DataDirectoryTest {
         var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
         var stray = path().resolve(id(0).directoryName()).toFile();
         try (var directory = open(disk, path(), BOOT, clocks)) {
-            directory.registered(2);
+            directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
-            var partitions = (LocalPartitions) directory.partitions();
+            var partitions = (DirectoryPartitions) directory.partitions();
 
-            nowMs[0] = Strays.PATIENCE_MS - 1;
+            nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS - 1;
             partitions.removeStrays();
             assertThat(stray).exists();
-            nowMs[0] = Strays.PATIENCE_MS;
+            nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
             partitions.removeStrays();
 
             assertThat(stray).doesNotExist();
@@ -382,7 +384,7 @@ class DataDirectoryTest {
     void keepsPartitionsOfOtherMetadataUntilTheyAreDeletedExplicitly(String fault)
             throws Exception {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(20, assigned(2, 1, 0));
             directory.strays().recordOrigin(METADATA_ID, 1, () -> 20);
             accepted(partition(directory, 0), "a");
@@ -397,11 +399,11 @@ class DataDirectoryTest {
         var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
         for (long registration : List.of(firstRegistration, 40L)) {
             try (var directory = open(disk, path(), BOOT, clocks)) {
-                directory.registered(registration);
+                directory.onRegistered(registration);
                 directory.partitions().apply(registration, assigned(2, 2, 1));
                 directory.strays().recordOrigin(metadataId, registration, () -> registration);
-                nowMs[0] += 30 * Strays.PATIENCE_MS;
-                ((LocalPartitions) directory.partitions()).removeStrays();
+                nowMs[0] += 30 * StrayPartitionTracker.DELETE_DELAY_MS;
+                ((DirectoryPartitions) directory.partitions()).removeStrays();
 
                 assertThat(files).isDirectory();
                 assertThat(directory.strays().orphans())
@@ -418,14 +420,14 @@ class DataDirectoryTest {
     @Test
     void rollbackIsDetectedWhenOriginWasWrittenWhileAnImageWasApplied() {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(20, assigned(2, 1, 0));
             // The write that image 5 queued runs before image 20 is reported as followed.
             directory.strays().recordOrigin(METADATA_ID, 1, () -> 5);
             accepted(partition(directory, 0), "a");
         }
         try (var directory = open()) {
-            directory.registered(10);
+            directory.onRegistered(10);
             directory.partitions().apply(10, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 10, () -> 10);
 
@@ -437,17 +439,17 @@ class DataDirectoryTest {
     @Test
     void keepsPendingQuarantinedLogOfOrphanUntilTheOrphanIsDeleted() throws IOException {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
             accepted(partition(directory, 0), "a");
         }
-        var quarantined = new SetAsideLogs(disk, path()).add(id(0), 1, 1);
+        var quarantined = new QuarantinedLogs(disk, path()).add(id(0), 1, 1);
         Files.createDirectory(path().resolve(id(0).directoryName()));
         try (var directory = open()) {
-            directory.registered(2);
+            directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
-            var partitions = (LocalPartitions) directory.partitions();
+            var partitions = (DirectoryPartitions) directory.partitions();
 
             partitions.removeStrays();
             assertThat(quarantined).isDirectory();
@@ -459,9 +461,9 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aStrayThatTheMetadataGivesBackIsKept() {
+    void keepsStrayThatIsAssignedAgain() {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
             directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
             accepted(partition(directory, 0), "a");
@@ -469,21 +471,21 @@ class DataDirectoryTest {
         var nowMs = new long[1];
         var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
         try (var directory = open(disk, path(), BOOT, clocks)) {
-            directory.registered(2);
+            directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
             directory.partitions().apply(3, List.of(assigned(0, 3)));
-            nowMs[0] = Strays.PATIENCE_MS;
-            ((LocalPartitions) directory.partitions()).removeStrays();
+            nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
+            ((DirectoryPartitions) directory.partitions()).removeStrays();
 
             assertThat(read(partition(directory, 0), 0)).containsExactly("a");
         }
     }
 
     @Test
-    void onePartitionThatCannotBeOpenedIsOfflineAndTheOthersServe() throws Exception {
+    void unopenablePartitionIsOfflineWhileOthersServe() throws Exception {
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
             accepted(partition(directory, 0), "a");
             accepted(partition(directory, 1), "b");
@@ -494,7 +496,7 @@ class DataDirectoryTest {
         }
 
         try (var directory = open()) {
-            directory.registered(2);
+            directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 0));
             var broken = partition(directory, 0);
             var outcomes = new ArrayList<FetchOutcome>();
@@ -502,50 +504,50 @@ class DataDirectoryTest {
             assertThat(read(partition(directory, 1), 0)).containsExactly("b");
             assertThat(broken.status().offlineReason()).isPresent();
             assertThat(produce(broken, "x")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
-            broken.fetch(new FetchCommand(0, 9, OptionalInt.empty(), true), outcomes::add);
+            broken.fetch(new FetchParams(0, 9, OptionalInt.empty(), true), outcomes::add);
             assertThat(outcomes.getFirst()).isInstanceOf(FetchOutcome.LogDirOffline.class);
-            assertThat(directory.failed()).isFalse();
+            assertThat(directory.hasFailed()).isFalse();
         }
     }
 
     @Test
-    void manyProducersOnManyPartitionsAreAllAnsweredAndAllReadBack() throws Exception {
+    void concurrentProducesOnManyPartitionsAreAllReadable() throws Exception {
         var partitions = 6;
         var each = 400;
         try (var directory = formatted()) {
-            directory.registered(1);
+            directory.onRegistered(1);
             directory.partitions().apply(1, assigned(partitions, 1, 0));
-            var answers = new ArrayList<CompletableFuture<ProduceOutcome>>();
+            var results = new ArrayList<CompletableFuture<ProduceOutcome>>();
             for (var i = 0; i < partitions * each; i++) {
-                answers.add(new CompletableFuture<>());
+                results.add(new CompletableFuture<>());
             }
             var threads = new ArrayList<Thread>();
             for (var t = 0; t < partitions; t++) {
-                var mine = t;
+                var index = t;
                 threads.add(
                         Thread.ofPlatform()
                                 .start(
                                         () -> {
-                                            for (var i = mine;
-                                                    i < answers.size();
+                                            for (var i = index;
+                                                    i < results.size();
                                                     i += partitions) {
                                                 var to = partition(directory, i / each);
                                                 to.produce(
-                                                        Batches.command(
-                                                                Batches.of("v" + i), Acks.ALL),
-                                                        answers.get(i)::complete);
+                                                        TestBatches.command(
+                                                                TestBatches.of("v" + i), Acks.ALL),
+                                                        results.get(i)::complete);
                                             }
                                         }));
             }
             for (var thread : threads) {
                 thread.join();
             }
-            CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+            CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                     .orTimeout(30, TimeUnit.SECONDS)
                     .join();
 
-            for (var i = 0; i < answers.size(); i++) {
-                var receipt = ((ProduceOutcome.Accepted) answers.get(i).join()).receipt();
+            for (var i = 0; i < results.size(); i++) {
+                var receipt = ((ProduceOutcome.Accepted) results.get(i).join()).receipt();
                 var values = read(partition(directory, i / each), receipt.baseOffset());
                 assertThat(values).contains("v" + i);
                 if (i % 97 != 0) {

@@ -14,24 +14,24 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
-import dev.weir.log.checkpoint.DirectoryIdentity;
-import dev.weir.log.checkpoint.FailedMarker;
+import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
-import dev.weir.log.sim.Fault;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionPorts;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.Assignment;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.shell.Batches;
-import dev.weir.replica.storage.DirectoryStart.LastStop;
+import dev.weir.replica.shell.TestBatches;
+import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -55,7 +55,7 @@ class FailedDirectoryTest {
     /// Nobody else's, so that lines about it are this test's.
     private static final Path PATH = Path.of("/data-that-fails");
 
-    private static final Path MARKER = PATH.resolve(FailedMarker.FILE);
+    private static final Path MARKER = PATH.resolve(DiskFailureMarker.FILE);
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private final List<UUID> reported = new CopyOnWriteArrayList<>();
@@ -83,7 +83,7 @@ class FailedDirectoryTest {
                         new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true),
                         new AssignedReplica(2, new UUID(8, 1), new UUID(2, 3), true));
         var assignment =
-                new Assignment(
+                new PartitionAssignment(
                         leader,
                         leader,
                         leader,
@@ -108,9 +108,9 @@ class FailedDirectoryTest {
     }
 
     private static ProduceOutcome produce(Partition partition, String... values) {
-        var answer = new CompletableFuture<ProduceOutcome>();
-        partition.produce(Batches.command(Batches.of(values), Acks.ALL), answer::complete);
-        return answer.orTimeout(20, TimeUnit.SECONDS).join();
+        var result = new CompletableFuture<ProduceOutcome>();
+        partition.produce(TestBatches.command(TestBatches.of(values), Acks.ALL), result::complete);
+        return result.orTimeout(20, TimeUnit.SECONDS).join();
     }
 
     private static void await(BooleanSupplier condition) {
@@ -125,15 +125,18 @@ class FailedDirectoryTest {
 
     private void format() {
         DataDirectory.format(
-                disk, PATH, PATH.resolve("metadata"), new DirectoryIdentity(CLUSTER, 1, DIRECTORY));
+                disk,
+                PATH,
+                PATH.resolve("metadata"),
+                new LogDirectoryIdentity(CLUSTER, 1, DIRECTORY));
     }
 
     /// Three partitions, one record in each that was durable at a checkpoint; then the first flush
     /// fails, of a second record of the first one.
-    private DataDirectory failed() {
+    private DataDirectory openAndFail() {
         format();
         var first = open();
-        first.registered(1);
+        first.onRegistered(1);
         first.partitions().apply(1, assigned(3, 1, List.of(1)));
         for (var p = 0; p < 3; p++) {
             assertThat(produce(partition(first, p), "kept"))
@@ -141,35 +144,35 @@ class FailedDirectoryTest {
         }
         first.close();
         var directory = open();
-        directory.registered(2);
+        directory.onRegistered(2);
         directory.partitions().apply(2, assigned(3, 1, List.of(1)));
         disk.inject(
                 operation ->
                         operation.kind() == DiskOperation.Kind.FLUSH
                                         && operation.path().toString().endsWith(".log")
-                                ? new Fault.IoError()
-                                : new Fault.None());
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
         assertThat(produce(partition(directory, 0), "lost"))
                 .isInstanceOf(ProduceOutcome.LogDirOffline.class);
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
         return directory;
     }
 
-    private DataDirectory cleared() {
-        var directory = failed();
+    private DataDirectory reopenAfterClearingFailure() {
+        var directory = openAndFail();
         await(() -> disk.exists(MARKER));
         directory.close();
         disk.delete(MARKER);
         var again = open();
-        again.registered(3);
+        again.onRegistered(3);
         return again;
     }
 
     @Test
-    void theFirstFailureEndsAcknowledgementsOfAllItsPartitionsAndIsReportedOnce() {
-        var directory = failed();
+    void firstFailureStopsAllPartitionsAndIsReportedOnce() {
+        var directory = openAndFail();
 
-        assertThat(directory.failed()).isTrue();
+        assertThat(directory.hasFailed()).isTrue();
         for (var p = 0; p < 3; p++) {
             var each = partition(directory, p);
             await(() -> each.status().offlineReason().isPresent());
@@ -179,15 +182,15 @@ class FailedDirectoryTest {
         await(() -> disk.exists(MARKER));
         directory.close();
         assertThat(reported).containsExactly(DIRECTORY);
-        assertThatThrownBy(this::open).isInstanceOf(LogException.FailedBeforeException.class);
+        assertThatThrownBy(this::open).isInstanceOf(LogException.PreviousFailureException.class);
         disk.delete(MARKER);
         var again = open();
-        assertThat(again.start().lastStop()).isEqualTo(LastStop.PROCESS_CRASH);
+        assertThat(again.startupState().lastShutdown()).isEqualTo(LastShutdown.PROCESS_CRASH);
         again.close();
     }
 
     @Test
-    void theLogHasOneLineThatNamesTheErrorAndTheCure() {
+    void logsOneErrorWithCauseAndRemedy() {
         var lines = new CopyOnWriteArrayList<String>();
         var appender =
                 new AppenderBase<ILoggingEvent>() {
@@ -203,7 +206,7 @@ class FailedDirectoryTest {
         appender.start();
         logger.addAppender(appender);
         try {
-            var directory = failed();
+            var directory = openAndFail();
             for (var p = 0; p < 3; p++) {
                 var each = partition(directory, p);
                 await(() -> each.status().offlineReason().isPresent());
@@ -219,19 +222,19 @@ class FailedDirectoryTest {
     }
 
     @Test
-    void onceClearedWhatOthersHoldIsDroppedAboveTheRecoveryPointOnce() {
-        try (var directory = cleared()) {
-            assertThat(directory.start().unproven()).isTrue();
+    void nonIsrReplicaDropsRecordsAboveRecoveryPointAfterFailure() {
+        try (var directory = reopenAfterClearingFailure()) {
+            assertThat(directory.startupState().unverified()).isTrue();
             directory.partitions().apply(3, assigned(3, 2, List.of(2)));
 
             assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(1);
-            assertThat(disk.exists(PATH.resolve(FailedMarker.UNPROVEN))).isFalse();
+            assertThat(disk.exists(PATH.resolve(DiskFailureMarker.UNVERIFIED_FILE))).isFalse();
         }
     }
 
     @Test
-    void onceClearedAReplicaThatIsCountedKeepsWhatIsValid() {
-        try (var directory = cleared()) {
+    void isrReplicaKeepsValidRecordsAfterFailure() {
+        try (var directory = reopenAfterClearingFailure()) {
             directory.partitions().apply(3, assigned(3, 1, List.of(1)));
 
             assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(2);
@@ -241,34 +244,34 @@ class FailedDirectoryTest {
     }
 
     @Test
-    void itIsUnprovenAsLongAsOneOfItsLogsCouldNotBeRecovered() {
-        try (var directory = cleared()) {
+    void staysUnverifiedUntilAllLogsAreRecovered() {
+        try (var directory = reopenAfterClearingFailure()) {
             disk.limitTo(0);
 
             directory.partitions().apply(3, assigned(3, 1, List.of(1)));
 
             assertThat(partition(directory, 0).status().offlineReason()).isPresent();
-            assertThat(disk.exists(PATH.resolve(FailedMarker.UNPROVEN))).isTrue();
+            assertThat(disk.exists(PATH.resolve(DiskFailureMarker.UNVERIFIED_FILE))).isTrue();
             disk.limitTo(Long.MAX_VALUE);
         }
         try (var directory = open()) {
-            directory.registered(4);
+            directory.onRegistered(4);
             directory.partitions().apply(4, assigned(3, 1, List.of(1)));
 
             assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(2);
-            assertThat(disk.exists(PATH.resolve(FailedMarker.UNPROVEN))).isFalse();
+            assertThat(disk.exists(PATH.resolve(DiskFailureMarker.UNVERIFIED_FILE))).isFalse();
         }
     }
 
     @Test
-    void aStopWhoseLastFlushProvedNothingIsNoCleanStop() {
+    void shutdownIsUncleanWhenFinalFlushFails() {
         // given: what is appended to a replicated topic is acknowledged before it is durable
         format();
         var first = open();
-        first.registered(1);
+        first.onRegistered(1);
         var replicated =
                 new PartitionConfig(
-                        Durability.REPLICATED, 1, PartitionConfig.TIMESTAMP_AHEAD_MAX_MS);
+                        Durability.REPLICATED, 1, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS);
         first.partitions().apply(1, assigned(1, 1, List.of(1), replicated));
         disk.inject(
                 operation -> {
@@ -276,38 +279,38 @@ class FailedDirectoryTest {
                             && operation.path().getParent().equals(PATH)) {
                         throw new LogException.DiskFullException(operation.path(), 0, null);
                     }
-                    return new Fault.None();
+                    return new DiskFault.None();
                 });
         assertThat(produce(partition(first, 0), "in memory"))
                 .isInstanceOf(ProduceOutcome.Accepted.class);
 
         // when
         first.close();
-        disk.inject(_ -> new Fault.None());
+        disk.inject(_ -> new DiskFault.None());
 
         // then
         var second = open();
-        assertThat(second.start().lastStop()).isEqualTo(LastStop.PROCESS_CRASH);
+        assertThat(second.startupState().lastShutdown()).isEqualTo(LastShutdown.PROCESS_CRASH);
         second.close();
     }
 
     @Test
-    void anErrorUnderACheckpointEndsAcknowledgementsAndIsReported() {
+    void checkpointIoErrorFailsDirectory() {
         // given
         format();
         var directory = open();
-        directory.registered(1);
+        directory.onRegistered(1);
         directory.partitions().apply(1, assigned(1, 1, List.of(1)));
         assertThat(produce(partition(directory, 0), "a"))
                 .isInstanceOf(ProduceOutcome.Accepted.class);
 
         // when
-        failing(OffsetCheckpoint.HIGH_WATERMARK_FILE);
+        injectIoError(OffsetCheckpoint.HIGH_WATERMARK_FILE);
         // A new high watermark is written, if that of the first record was written before.
         produce(partition(directory, 0), "b");
 
         // then
-        await(directory::failed);
+        await(directory::hasFailed);
         assertThat(produce(partition(directory, 0), "c"))
                 .isInstanceOf(ProduceOutcome.LogDirOffline.class);
         directory.close();
@@ -315,16 +318,16 @@ class FailedDirectoryTest {
     }
 
     @Test
-    void anErrorUnderTheMarkerIsReportedAndTheProcessStays() {
+    void runningMarkerIoErrorFailsDirectoryWithoutThrowing() {
         format();
         var directory = open();
-        failing(RunningMarker.FILE);
+        injectIoError(RunningMarker.FILE);
 
-        directory.registered(1);
+        directory.onRegistered(1);
         await(() -> disk.exists(MARKER));
         directory.partitions().apply(1, assigned(1, 1, List.of(1)));
 
-        assertThat(directory.failed()).isTrue();
+        assertThat(directory.hasFailed()).isTrue();
         assertThat(reported).containsExactly(DIRECTORY);
         await(() -> partition(directory, 0).status().offlineReason().isPresent());
         assertThat(produce(partition(directory, 0), "a"))
@@ -332,12 +335,12 @@ class FailedDirectoryTest {
         directory.close();
     }
 
-    private void failing(String file) {
+    private void injectIoError(String file) {
         disk.inject(
                 operation ->
                         operation.path().startsWith(PATH)
                                         && operation.path().getFileName().toString().contains(file)
-                                ? new Fault.IoError()
-                                : new Fault.None());
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
     }
 }

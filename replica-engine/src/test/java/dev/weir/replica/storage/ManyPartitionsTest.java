@@ -7,18 +7,18 @@ import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.Retention;
-import dev.weir.log.checkpoint.DirectoryIdentity;
-import dev.weir.log.compaction.Compaction;
-import dev.weir.replica.FetchCommand;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.Assignment;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.shell.Batches;
+import dev.weir.replica.shell.TestBatches;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,8 +36,8 @@ import java.util.stream.IntStream;
 /// More partitions than files may be open, and than are opened when the node starts.
 class ManyPartitionsTest {
 
-    private static final int PARTITIONS = LocalPartitions.OPENED_AT_ONCE + 100;
-    private static final int OPEN_FILES_MAX = 20;
+    private static final int PARTITIONS = DirectoryPartitions.EAGER_OPEN_LIMIT + 100;
+    private static final int MAX_OPEN_FILES = 20;
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
     private static final UUID TOPIC = new UUID(3, 3);
@@ -48,7 +48,9 @@ class ManyPartitionsTest {
     @BeforeEach
     void format() {
         DataDirectory.format(
-                path(), path().resolve("metadata"), new DirectoryIdentity(CLUSTER, 1, DIRECTORY));
+                path(),
+                path().resolve("metadata"),
+                new LogDirectoryIdentity(CLUSTER, 1, DIRECTORY));
     }
 
     private Path path() {
@@ -56,16 +58,16 @@ class ManyPartitionsTest {
     }
 
     @Test
-    void eachTakesRecordsAndGivesThemBackAfterARestart() {
+    void lazyPartitionsServeRecordsAfterRestartWithinFileLimit() {
         try (var directory = open(1)) {
             assertThat(directory.openFiles()).isZero();
             var produced = produceToEach(directory, "a");
-            assertThat(directory.openFiles()).isBetween(1, OPEN_FILES_MAX);
+            assertThat(directory.openFiles()).isBetween(1, MAX_OPEN_FILES);
             assertThat(produced).allMatch(outcome -> isAcceptedAt(outcome, 0));
         }
         try (var directory = open(2)) {
             var last = partition(directory, PARTITIONS - 1);
-            assertThat(last.isResting()).isTrue();
+            assertThat(last.isUnopened()).isTrue();
             // The first call opens it; those that come meanwhile keep their order.
             var order = new ArrayList<CompletableFuture<ProduceOutcome>>();
             for (var i = 0; i < 10; i++) {
@@ -77,13 +79,13 @@ class ManyPartitionsTest {
             for (var p = 0; p < PARTITIONS; p += 7) {
                 assertThat(firstValue(partition(directory, p))).isEqualTo("a");
             }
-            assertThat(last.isResting()).isFalse();
-            assertThat(directory.openFiles()).isLessThanOrEqualTo(OPEN_FILES_MAX);
+            assertThat(last.isUnopened()).isFalse();
+            assertThat(directory.openFiles()).isLessThanOrEqualTo(MAX_OPEN_FILES);
         }
     }
 
     @Test
-    void oneThatIsRemovedWhileItIsOpenedIsGone() {
+    void removesPartitionWhileItIsOpening() {
         try (var directory = open(1)) {
             produceToEach(directory, "a").forEach(outcome -> assertThat(outcome).isNotNull());
         }
@@ -111,11 +113,11 @@ class ManyPartitionsTest {
                         Long.MAX_VALUE,
                         4 << 10,
                         true,
-                        Retention.FOREVER,
-                        new Compaction(true, 0, 0, 60_000));
+                        RetentionPolicy.FOREVER,
+                        new CompactionConfig(true, 0, 0, 60_000));
 
         try (var directory = open(2)) {
-            assertThat(partition(directory, PARTITIONS - 1).isResting()).isFalse();
+            assertThat(partition(directory, PARTITIONS - 1).isUnopened()).isFalse();
         }
     }
 
@@ -137,10 +139,11 @@ class ManyPartitionsTest {
                 DataDirectory.open(
                         DataDirectoryConfig.of(path(), CLUSTER, 1, 2)
                                 .withBudgets(
-                                        LogDirectoryConfig.DEFAULT.withFilesMax(OPEN_FILES_MAX)),
+                                        LogDirectoryConfig.DEFAULT.withMaxOpenFiles(
+                                                MAX_OPEN_FILES)),
                         DirectoryPorts.NONE,
                         UUID.randomUUID());
-        directory.registered(epoch);
+        directory.onRegistered(epoch);
         directory
                 .partitions()
                 .apply(
@@ -152,7 +155,7 @@ class ManyPartitionsTest {
     private ReplicaChange assigned(int partition, int epoch) {
         return new ReplicaChange.Assigned(
                 new TopicIdPartition(TOPIC, partition),
-                new Assignment(
+                new PartitionAssignment(
                         1,
                         epoch,
                         epoch,
@@ -179,17 +182,17 @@ class ManyPartitionsTest {
     }
 
     private static CompletableFuture<ProduceOutcome> produce(Partition partition, String value) {
-        var answer = new CompletableFuture<ProduceOutcome>();
-        partition.produce(Batches.command(Batches.of(value), Acks.ALL), answer::complete);
-        return answer.orTimeout(20, TimeUnit.SECONDS);
+        var result = new CompletableFuture<ProduceOutcome>();
+        partition.produce(TestBatches.command(TestBatches.of(value), Acks.ALL), result::complete);
+        return result.orTimeout(20, TimeUnit.SECONDS);
     }
 
     private static String firstValue(Partition partition) {
-        var answer = new CompletableFuture<FetchOutcome>();
-        partition.fetch(new FetchCommand(0, 1 << 20, OptionalInt.empty(), true), answer::complete);
-        var data = (FetchOutcome.Data) answer.orTimeout(20, TimeUnit.SECONDS).join();
+        var result = new CompletableFuture<FetchOutcome>();
+        partition.fetch(new FetchParams(0, 1 << 20, OptionalInt.empty(), true), result::complete);
+        var data = (FetchOutcome.Data) result.orTimeout(20, TimeUnit.SECONDS).join();
         try {
-            return Batches.values(data.slice().buffer()).getFirst();
+            return TestBatches.values(data.slice().buffer()).getFirst();
         } finally {
             data.slice().release();
         }

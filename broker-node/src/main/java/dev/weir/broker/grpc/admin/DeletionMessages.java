@@ -8,7 +8,7 @@ import dev.weir.broker.admin.DeletionPlan;
 import dev.weir.broker.admin.RetentionQuery;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.Retention;
+import dev.weir.log.RetentionPolicy;
 import dev.weir.replica.storage.OrphanedPartition;
 
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /// Converts deletion plans and orphaned partitions to and from their protobuf messages. Stateless.
 final class DeletionMessages {
 
-    private static final int LISTED_PARTITIONS_MAX = 1_000;
+    private static final int MAX_LISTED_PARTITIONS = 1_000;
 
     private DeletionMessages() {}
 
@@ -36,7 +36,7 @@ final class DeletionMessages {
                         .setUnknownPartitions(plan.unknownPartitions())
                         .setTotal(estimate(plan.total()));
         plan.partitions().stream()
-                .limit(LISTED_PARTITIONS_MAX)
+                .limit(MAX_LISTED_PARTITIONS)
                 .forEach(
                         entry -> {
                             var partition =
@@ -81,13 +81,13 @@ final class DeletionMessages {
         return new RetentionQuery(
                 TopicIdPartition.validated(
                         TopicRefs.id(message.getTopicId()), message.getPartition()),
-                new Retention(message.getRetentionMs(), message.getRetentionBytes()),
+                new RetentionPolicy(message.getRetentionMs(), message.getRetentionBytes()),
                 message.getCompacts());
     }
 
     static Set<UUID> topicIds(DeleteOrphanedPartitionsRequest request) {
         return request.getTopicIdsList().stream()
-                .map(text -> AdminService.uuid("topic_ids", text))
+                .map(text -> AdminGrpcHandler.uuid("topic_ids", text))
                 .collect(Collectors.toSet());
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.admin;
 
-import dev.weir.broker.group.GroupRoutes;
+import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.routing.Forwarding;
+import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.PartitionRouter;
 
 import java.util.function.LongSupplier;
@@ -18,24 +18,24 @@ import java.util.function.Supplier;
 /// @param groups finds groups' coordinators
 /// @param oldestFlushMs age of the oldest flush under way on this node, in milliseconds; 0 if there
 ///   is none
-/// @param clockDoubt why nothing is removed for its age on this node now; empty: it is
+/// @param clockWarning why nothing is removed for its age on this node now; empty: it is
 public record ExplainContext(
         int nodeId,
         MetadataContext metadata,
         PartitionRouter router,
-        Forwarding forwarding,
-        GroupRoutes groups,
+        ForwardingResources forwarding,
+        GroupRouter groups,
         LongSupplier oldestFlushMs,
-        Supplier<String> clockDoubt) {
+        Supplier<String> clockWarning) {
 
-    public ExplainContext countedBy(RequestMeters other) {
+    public ExplainContext withMeters(RequestMeters meters) {
         return new ExplainContext(
                 nodeId,
-                metadata.countedBy(other),
+                metadata.withMeters(meters),
                 router,
                 forwarding,
                 groups,
                 oldestFlushMs,
-                clockDoubt);
+                clockWarning);
     }
 }

@@ -3,11 +3,11 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.OpenStreams;
-import dev.weir.broker.metadata.AssignedOffset;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.concurrent.Executor;
@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
 ///
 /// @param metadata image, past, controller
 /// @param partitions the node's replicas
-/// @param followed how far the replicas follow the image
+/// @param assignedOffset how far the replicas follow the image
 /// @param access what callers may do
 /// @param configs what counts of all that is configured
 /// @param limits what callers are held to and told
@@ -27,26 +27,26 @@ import java.util.concurrent.Executor;
 public record MetadataContext(
         MetadataSource metadata,
         PartitionRegistry partitions,
-        AssignedOffset followed,
-        Access access,
+        AppliedOffsetTracker assignedOffset,
+        AccessControl access,
         EffectiveConfigs configs,
         ApiLimits limits,
         Executor pool,
         Executor watchers,
-        OpenStreams streams,
+        OpenStreamRegistry streams,
         RequestMeters meters) {
 
-    public MetadataContext countedBy(RequestMeters other) {
+    public MetadataContext withMeters(RequestMeters otherMeters) {
         return new MetadataContext(
                 metadata,
                 partitions,
-                followed,
+                assignedOffset,
                 access,
                 configs,
                 limits,
                 pool,
                 watchers,
                 streams,
-                other);
+                otherMeters);
     }
 }

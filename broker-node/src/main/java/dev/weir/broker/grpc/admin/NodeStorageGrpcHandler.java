@@ -8,8 +8,8 @@ import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
 import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.broker.admin.DeletionEstimate;
 import dev.weir.broker.admin.NodeStorage;
-import dev.weir.broker.grpc.UnaryCalls;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 
 import io.grpc.stub.StreamObserver;
@@ -21,10 +21,11 @@ public final class NodeStorageGrpcHandler
         extends NodeStorageServiceGrpc.NodeStorageServiceImplBase {
 
     private final NodeStorage storage;
-    private final Access access;
-    private final UnaryCalls calls;
+    private final AccessControl access;
+    private final UnaryCallExecutor calls;
 
-    public NodeStorageGrpcHandler(NodeStorage storage, Access access, UnaryCalls calls) {
+    public NodeStorageGrpcHandler(
+            NodeStorage storage, AccessControl access, UnaryCallExecutor calls) {
         this.storage = storage;
         this.access = access;
         this.calls = calls;
@@ -33,7 +34,7 @@ public final class NodeStorageGrpcHandler
     @Override
     public void estimateDeletion(
             EstimateDeletionRequest request, StreamObserver<EstimateDeletionResponse> observer) {
-        calls.answer(
+        calls.execute(
                 observer,
                 _ ->
                         storage.estimate(
@@ -55,7 +56,7 @@ public final class NodeStorageGrpcHandler
     public void deleteOrphanedPartitions(
             DeleteOrphanedPartitionsRequest request,
             StreamObserver<DeleteOrphanedPartitionsResponse> observer) {
-        calls.answer(
+        calls.execute(
                 observer,
                 caller -> {
                     boolean deletes = request.getAllowDeletion();

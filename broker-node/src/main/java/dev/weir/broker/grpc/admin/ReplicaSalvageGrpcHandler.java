@@ -13,16 +13,16 @@ import dev.weir.api.internal.v1.ScanReplicaResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.UnaryCalls;
-import dev.weir.broker.net.ForwardHeaders;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.net.ForwardingHeaders;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Caller;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.ReplicaSalvage;
-import dev.weir.turns.StreamTimers;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -44,32 +44,37 @@ public final class ReplicaSalvageGrpcHandler
         extends ReplicaSalvageServiceGrpc.ReplicaSalvageServiceImplBase {
 
     /// Bounds a scan or a rebuild whose caller has set no deadline.
-    private static final long STEP_MAX_MS = TimeUnit.HOURS.toMillis(24);
+    private static final long STEP_TIMEOUT_MS = TimeUnit.HOURS.toMillis(24);
 
-    private static final long READ_MAX_MS = 60_000;
+    private static final long READ_TIMEOUT_MS = 60_000;
 
     private final MetadataContext context;
     private final int nodeId;
     private final PeerChannels peers;
-    private final UnaryCalls calls;
+    private final UnaryCallExecutor calls;
 
     public ReplicaSalvageGrpcHandler(MetadataContext context, int nodeId, PeerChannels peers) {
         this.context = context;
         this.nodeId = nodeId;
         this.peers = peers;
-        this.calls = new UnaryCalls("admin", context.pool(), context.meters());
+        this.calls = new UnaryCallExecutor("admin", context.pool(), context.meters());
     }
 
     @Override
-    public void scanReplica(SalvagedPartition request, StreamObserver<ScanReplicaResponse> answer) {
-        run(request, answer, (replica, _) -> replica.scan().thenApply(SalvageMessages::scan));
+    public void scanReplica(
+            SalvagedPartition request, StreamObserver<ScanReplicaResponse> responseObserver) {
+        run(
+                request,
+                responseObserver,
+                (replica, _) -> replica.scan().thenApply(SalvageMessages::scan));
     }
 
     @Override
-    public void readIntact(ReadIntactRequest request, StreamObserver<ReadIntactResponse> answer) {
+    public void readIntact(
+            ReadIntactRequest request, StreamObserver<ReadIntactResponse> responseObserver) {
         run(
                 request.getPartition(),
-                answer,
+                responseObserver,
                 (replica, _) ->
                         replica.read(
                                         request.getDirectory(),
@@ -84,11 +89,12 @@ public final class ReplicaSalvageGrpcHandler
 
     @Override
     public void rebuildReplica(
-            RebuildReplicaRequest request, StreamObserver<RebuildReplicaResponse> answer) {
+            RebuildReplicaRequest request,
+            StreamObserver<RebuildReplicaResponse> responseObserver) {
         var id = SalvageMessages.partition(request.getPartition());
         run(
                 request.getPartition(),
-                answer,
+                responseObserver,
                 (replica, caller) ->
                         replica.rebuild(
                                         request.getLeaderEpoch(),
@@ -99,10 +105,10 @@ public final class ReplicaSalvageGrpcHandler
 
     private <T> void run(
             SalvagedPartition partition,
-            StreamObserver<T> answer,
-            BiFunction<ReplicaSalvage, Caller, CompletableFuture<T>> step) {
-        calls.answer(
-                answer,
+            StreamObserver<T> responseObserver,
+            BiFunction<ReplicaSalvage, RequestContext, CompletableFuture<T>> step) {
+        calls.execute(
+                responseObserver,
                 caller -> {
                     context.access().requireCluster(caller, Operation.ALTER);
                     var replica =
@@ -115,7 +121,8 @@ public final class ReplicaSalvageGrpcHandler
                                     cause -> {
                                         throw failure(
                                                 String.valueOf(
-                                                        UnaryCalls.cause(cause).getMessage()));
+                                                        UnaryCallExecutor.unwrap(cause)
+                                                                .getMessage()));
                                     });
                 });
     }
@@ -125,15 +132,16 @@ public final class ReplicaSalvageGrpcHandler
     }
 
     /// Returns the replica of a partition on this or another node.
-    ReplicaSalvage replica(int node, TopicIdPartition id, Caller caller) {
+    ReplicaSalvage replica(int node, TopicIdPartition id, RequestContext caller) {
         var local =
                 node == nodeId
                         ? context.partitions().salvage(id)
                         : Optional.<ReplicaSalvage>empty();
-        return local.orElseGet(() -> new RemoteReplica(peers.to(node), id, caller));
+        return local.orElseGet(() -> new RemoteReplica(peers.channelTo(node), id, caller));
     }
 
-    private record RemoteReplica(Optional<Channel> channel, TopicIdPartition id, Caller caller)
+    private record RemoteReplica(
+            Optional<Channel> channel, TopicIdPartition id, RequestContext caller)
             implements ReplicaSalvage {
 
         @Override
@@ -141,7 +149,7 @@ public final class ReplicaSalvageGrpcHandler
             return call(
                             ReplicaSalvageServiceGrpc.getScanReplicaMethod(),
                             SalvageMessages.partition(id),
-                            STEP_MAX_MS)
+                            STEP_TIMEOUT_MS)
                     .thenApply(SalvageMessages::scan);
         }
 
@@ -153,7 +161,7 @@ public final class ReplicaSalvageGrpcHandler
                             .setDirectory(directory)
                             .setRange(SalvageMessages.range(range))
                             .build();
-            return call(ReplicaSalvageServiceGrpc.getReadIntactMethod(), request, READ_MAX_MS)
+            return call(ReplicaSalvageServiceGrpc.getReadIntactMethod(), request, READ_TIMEOUT_MS)
                     .thenApply(response -> response.getRecordBatches().asReadOnlyByteBuffer());
         }
 
@@ -162,7 +170,10 @@ public final class ReplicaSalvageGrpcHandler
         public CompletableFuture<Void> rebuild(
                 int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
             var request = SalvageMessages.rebuild(id, leaderEpoch, plan);
-            return call(ReplicaSalvageServiceGrpc.getRebuildReplicaMethod(), request, STEP_MAX_MS)
+            return call(
+                            ReplicaSalvageServiceGrpc.getRebuildReplicaMethod(),
+                            request,
+                            STEP_TIMEOUT_MS)
                     .thenAccept(_ -> {});
         }
 
@@ -171,16 +182,16 @@ public final class ReplicaSalvageGrpcHandler
             if (channel.isEmpty()) {
                 return CompletableFuture.failedFuture(failure("the node is not reachable"));
             }
-            var marked =
+            var withCaller =
                     ClientInterceptors.intercept(
-                            channel.get(), ForwardHeaders.marking(caller.principal()));
-            long timeoutMs = caller.timeLeftMs(StreamTimers.nowMs(), maxMs);
+                            channel.get(), ForwardingHeaders.interceptor(caller.principal()));
+            long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), maxMs);
             var options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
-            var response = new UnaryResponse<R>(new CompletableFuture<>());
+            var response = new UnaryResponseObserver<R>(new CompletableFuture<>());
             Context.ROOT.run(
                     () ->
                             ClientCalls.asyncUnaryCall(
-                                    marked.newCall(method, options), request, response));
+                                    withCaller.newCall(method, options), request, response));
             return response.future();
         }
     }

@@ -13,9 +13,9 @@ import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.log.salvage.LogSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.log.salvage.SalvageSummary;
 import dev.weir.replica.ReplicaSalvage;
 
 /// Converts between the messages of a salvage and the values of the log engine.
@@ -67,8 +67,8 @@ final class SalvageMessages {
                 response.getLogsList().stream().map(SalvageMessages::log).toList());
     }
 
-    private static LogSummary log(ScannedLog log) {
-        return new LogSummary(
+    private static SalvageSummary log(ScannedLog log) {
+        return new SalvageSummary(
                 log.getDirectory(),
                 log.getStartOffset(),
                 log.getKnownEndOffset(),
@@ -85,7 +85,7 @@ final class SalvageMessages {
                         .setStartOffset(plan.startOffset())
                         .setEndOffset(plan.endOffset())
                         .setEpochHistory(ByteString.copyFrom(plan.epochs().encode()));
-        for (var piece : plan.pieces()) {
+        for (var piece : plan.sourceRanges()) {
             request.addPieces(
                     SalvagePiece.newBuilder()
                             .setRange(range(piece.range()))
@@ -104,7 +104,7 @@ final class SalvageMessages {
                 request.getPiecesList().stream()
                         .map(
                                 it ->
-                                        new SalvagePlan.Piece(
+                                        new SalvagePlan.SourceRange(
                                                 range(it.getRange()),
                                                 it.getNodeId(),
                                                 it.getDirectory()))
@@ -117,7 +117,7 @@ final class SalvageMessages {
                 .setNodeId(plan.nodeId())
                 .setLogStartOffset(plan.startOffset())
                 .setNextOffset(plan.endOffset())
-                .addAllLost(plan.lost().stream().map(SalvageMessages::range).toList())
+                .addAllLost(plan.lostRanges().stream().map(SalvageMessages::range).toList())
                 .setSkippedOffsets(plan.skippedOffsets())
                 .addAllUnavailableNodes(result.unavailableNodes())
                 .build();

@@ -10,23 +10,23 @@ import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.StreamEnds;
+import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.fetch.FetchForwarder;
 import dev.weir.broker.fetch.FetchSubscription;
-import dev.weir.broker.fetch.ForwardedFetches;
-import dev.weir.broker.fetch.SubscriptionStarts;
+import dev.weir.broker.fetch.StartOffsetResolver;
 import dev.weir.broker.grpc.FetchContext;
-import dev.weir.broker.grpc.IdleWatch;
-import dev.weir.broker.grpc.admin.ImageViews;
-import dev.weir.broker.grpc.produce.TopicNews;
+import dev.weir.broker.grpc.StreamIdleTimeout;
+import dev.weir.broker.grpc.admin.MetadataImageMessages;
+import dev.weir.broker.grpc.produce.PartitionCountNotifier;
 import dev.weir.broker.limits.FetchMemory;
-import dev.weir.broker.limits.OpenStreams;
-import dev.weir.broker.net.ErrorMapping;
-import dev.weir.broker.routing.LeaderRefusals;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.routing.LeaderErrors;
 import dev.weir.broker.routing.ReadBounds;
-import dev.weir.broker.security.Caller;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.Partition;
-import dev.weir.turns.SerialTurns;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -52,69 +52,75 @@ import java.util.ArrayDeque;
 /// there is none is let go and read again at its turn. So a reader that never reads holds no batch
 /// in memory, and a busy partition does not starve the others.
 ///
-/// **Threading:** all state is touched in [SerialTurns] only; whoever brings an event may run it.
-final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Stream {
+/// **Threading:** all state is touched in [SerialExecutor] only; whoever brings an event may run
+/// it.
+final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(FetchStream.class);
 
     private final FetchContext context;
-    private final Caller caller;
-    private final ServerCallStreamObserver<FetchAnswer> call;
-    private final SerialTurns turns = new SerialTurns(Runnable::run);
-    private final IdleWatch idle;
-    private final ForwardedFetches forwarded;
-    private final TopicNews.Reader news;
-    private final SubscriptionStarts starts;
+    private final RequestContext caller;
+    private final ServerCallStreamObserver<ZeroCopyFetchResponse> call;
+    private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
+    private final StreamIdleTimeout idleTimeout;
+    private final FetchForwarder forwarded;
+    private final PartitionCountNotifier.Subscriber partitionCounts;
+    private final StartOffsetResolver starts;
 
     /// The batches that the transport has not sent yet.
     private final FetchMemory.Lease unsent;
 
     private final StreamSubscriptions subscriptions;
     private final ArrayDeque<FetchSubscription> ready = new ArrayDeque<>();
-    private @Nullable FetchSubscription turn;
+    private @Nullable FetchSubscription active;
     private long creditBytes;
     private boolean inboundPaused;
     private boolean ended;
-    private volatile boolean waitsForData;
+    private volatile boolean isWaitingForData;
 
-    FetchStream(FetchContext context, Caller caller, ServerCallStreamObserver<FetchAnswer> call) {
+    FetchStream(
+            FetchContext context,
+            RequestContext caller,
+            ServerCallStreamObserver<ZeroCopyFetchResponse> call) {
         this.context = context;
         this.caller = caller;
         this.call = call;
         this.subscriptions = new StreamSubscriptions(context.subscriptions());
-        this.unsent = context.memory().lease(() -> event(this::resetSlowConsumer));
-        this.news = context.news().new Reader(topic -> event(() -> tell(topic)));
-        var place = new Place();
+        this.unsent = context.memory().lease(() -> submit(this::resetSlowConsumer));
+        this.partitionCounts =
+                context.partitionCounts()
+                .new Subscriber(topic -> submit(() -> sendPartitionCount(topic)));
+        var host = new StreamHost();
         this.forwarded =
-                new ForwardedFetches(
+                new FetchForwarder(
                         context.forwarding(),
                         context.router().partitions(),
                         caller.principal(),
-                        place);
-        this.starts = new SubscriptionStarts(place);
-        this.idle =
-                new IdleWatch(
+                        host);
+        this.starts = new StartOffsetResolver(host);
+        this.idleTimeout =
+                new StreamIdleTimeout(
                         context.timers(),
                         context.limits().streamIdleMs(),
-                        () -> !waitsForData,
-                        () -> event(this::endIdle));
+                        () -> !isWaitingForData,
+                        () -> submit(this::onIdleTimeout));
     }
 
     void start() {
         call.disableAutoRequest();
-        call.setOnReadyHandler(() -> event(this::resumeInbound));
-        call.setOnCancelHandler(() -> event(this::onCallEnded));
-        call.setOnCloseHandler(() -> event(this::onCallEnded));
+        call.setOnReadyHandler(() -> submit(this::resumeInbound));
+        call.setOnCancelHandler(() -> submit(this::onCallEnded));
+        call.setOnCloseHandler(() -> submit(this::onCallEnded));
         context.streams().add(this);
         context.meters().streams("fetch", 1);
-        idle.start();
+        idleTimeout.start();
         call.request(1);
     }
 
     @Override
     public void onNext(FetchRequest request) {
-        idle.touch();
-        event(
+        idleTimeout.touch();
+        submit(
                 () -> {
                     handle(request);
                     inboundPaused = true;
@@ -124,12 +130,12 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
 
     @Override
     public void onError(Throwable cancelled) {
-        event(this::close);
+        submit(this::close);
     }
 
     @Override
     public void onCompleted() {
-        event(
+        submit(
                 () -> {
                     if (!ended) {
                         close();
@@ -140,20 +146,21 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
 
     @Override
     public void stop() {
-        event(() -> fail(StreamEnds.stopping()));
+        submit(() -> fail(StreamErrors.stopping()));
     }
 
     /// Every event ends by pushing what can be pushed.
-    private void event(Runnable event) {
-        turns.run(
+    private void submit(Runnable event) {
+        serialExecutor.run(
                 () -> {
                     event.run();
                     if (!ended && call.isReady()) {
                         unsent.release();
                     }
-                    nextTurn();
+                    fetchNext();
                     forwarded.pump();
-                    waitsForData = !subscriptions.isEmpty() && creditBytes > 0 && call.isReady();
+                    isWaitingForData =
+                            !subscriptions.isEmpty() && creditBytes > 0 && call.isReady();
                 });
     }
 
@@ -185,8 +192,8 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
             fail(ApiError.badField("grant_bytes", "must be above 0, not " + bytes));
             return;
         }
-        long most = context.limits().fetchCreditBytesMax();
-        creditBytes = bytes >= most - creditBytes ? most : creditBytes + bytes;
+        long maxCreditBytes = context.limits().maxFetchCreditBytes();
+        creditBytes = bytes >= maxCreditBytes - creditBytes ? maxCreditBytes : creditBytes + bytes;
     }
 
     private void subscribe(Subscribe request) {
@@ -194,10 +201,10 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         unsubscribe(id);
         try {
             var subscription =
-                    SubscribeRequests.open(request, context, caller, subscriptions.size());
+                    SubscribeRequestParser.parse(request, context, caller, subscriptions.size());
             subscriptions.add(subscription);
             if (request.hasTopicPartitions()) {
-                news.goesBy(subscription.topic(), request.getTopicPartitions());
+                partitionCounts.track(subscription.topic(), request.getTopicPartitions());
             }
             if (caller.isForwarded() || subscription.source().isFollower()) {
                 serve(
@@ -205,21 +212,21 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
                         context.router()
                                 .replica(subscription.partition(), subscription.leaderEpoch()));
             } else {
-                forwarded.place(subscription);
+                forwarded.route(subscription);
             }
         } catch (ApiException e) {
             unsubscribe(id);
-            refuse(id, e.error());
+            reject(id, e.error());
         }
     }
 
     /// A replica here reads for it, from the start or from where it stands.
     private void serve(FetchSubscription subscription, Partition replica) {
-        subscription.servedBy(replica);
+        subscription.setReplica(replica);
         if (subscription.isStarted()) {
             ready.add(subscription);
         } else {
-            starts.find(subscription);
+            starts.resolve(subscription);
         }
     }
 
@@ -230,40 +237,40 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
             forwarded.remove(subscription);
             // A stream without credit never takes it from the queue.
             ready.remove(subscription);
-            if (subscription == turn) {
-                turn = null;
+            if (subscription == active) {
+                active = null;
             }
         }
     }
 
-    private boolean mayPush() {
+    private boolean canPush() {
         return !ended && creditBytes > 0 && call.isReady() && !unsent.isWaiting();
     }
 
-    private void nextTurn() {
-        while (turn == null && mayPush() && !ready.isEmpty()) {
+    private void fetchNext() {
+        while (active == null && canPush() && !ready.isEmpty()) {
             var next = ready.remove();
             if (!next.isEnded()) {
-                turn = next;
-                next.fetch(creditBytes, false, o -> event(() -> onOutcome(next, o)));
+                active = next;
+                next.fetch(creditBytes, false, o -> submit(() -> onOutcome(next, o)));
             }
         }
     }
 
     private void onOutcome(FetchSubscription subscription, FetchOutcome outcome) {
-        if (subscription == turn) {
-            turn = null;
+        if (subscription == active) {
+            active = null;
         }
         if (!(outcome instanceof FetchOutcome.Data data)) {
             if (!subscription.isEnded()) {
-                refusedHere(subscription, subscription.errors().of(outcome));
+                onLocalRejection(subscription, subscription.errors().of(outcome));
             }
             return;
         }
         try {
             if (!subscription.isEnded()) {
-                subscription.answered();
-                subscription.served(data.leaderEpoch());
+                subscription.onFetchCompleted();
+                subscription.onServed(data.leaderEpoch());
                 onData(subscription, data);
             }
         } finally {
@@ -272,44 +279,50 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     }
 
     private void onData(FetchSubscription subscription, FetchOutcome.Data data) {
-        boolean somethingThere = data.slice().sizeBytes() > 0;
-        if (somethingThere && (turn != null || !mayPush())) {
+        boolean hasRecords = data.slice().sizeBytes() > 0;
+        if (hasRecords && (active != null || !canPush())) {
             ready.add(subscription);
             return;
         }
-        if (somethingThere) {
+        if (hasRecords) {
             // Only now: who waits costs nothing anywhere.
             var rack = subscription.source().rack();
-            var nearer = context.router().nearer(subscription.partition(), rack);
-            if (nearer.isPresent()) {
-                leave(subscription, ImageViews.nearer(nearer.get()));
+            var preferredReplica =
+                    context.router().preferredReadReplica(subscription.partition(), rack);
+            if (preferredReplica.isPresent()) {
+                redirectToReplica(
+                        subscription,
+                        MetadataImageMessages.preferredReadReplica(preferredReplica.get()));
                 return;
             }
             int memoryBytes = data.slice().memoryBytes();
             if (!unsent.tryAdd(memoryBytes)) {
                 ready.addFirst(subscription);
-                unsent.await(memoryBytes, () -> event(() -> {}));
+                unsent.await(memoryBytes, () -> submit(() -> {}));
                 return;
             }
             push(subscription, data);
         }
-        if (somethingThere && subscription.nextOffset() < data.highWatermark()) {
+        if (hasRecords && subscription.nextOffset() < data.highWatermark()) {
             ready.add(subscription);
         } else if (!ended) {
-            subscription.fetch(creditBytes, true, o -> event(() -> onOutcome(subscription, o)));
+            subscription.fetch(creditBytes, true, o -> submit(() -> onOutcome(subscription, o)));
         }
     }
 
     private void push(FetchSubscription subscription, FetchOutcome.Data data) {
         var slice = data.slice();
         creditBytes -= slice.sizeBytes();
-        subscription.moveTo(slice.nextOffset());
-        send(new FetchAnswer(answer(subscription, ReadBounds.of(data)).build(), slice));
-        idle.touch();
+        subscription.seek(slice.nextOffset());
+        send(
+                new ZeroCopyFetchResponse(
+                        newResponse(subscription, ReadBounds.of(data)).build(), slice));
+        idleTimeout.touch();
         context.meters().fetched(slice.sizeBytes());
     }
 
-    private static FetchResponse.Builder answer(FetchSubscription subscription, ReadBounds bounds) {
+    private static FetchResponse.Builder newResponse(
+            FetchSubscription subscription, ReadBounds bounds) {
         return FetchResponse.newBuilder()
                 .setSubscriptionId(subscription.id())
                 .setHighWatermark(bounds.highWatermark())
@@ -317,13 +330,13 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
                 .setLeaderEpoch(bounds.leaderEpoch());
     }
 
-    private void endWith(FetchSubscription subscription, ApiError error) {
+    private void endWithError(FetchSubscription subscription, ApiError error) {
         remove(subscription);
-        refuse(subscription.id(), error);
+        reject(subscription.id(), error);
     }
 
     /// Leaves it to a replica that is nearer to the reader.
-    private void leave(FetchSubscription subscription, PreferredReadReplica replica) {
+    private void redirectToReplica(FetchSubscription subscription, PreferredReadReplica replica) {
         remove(subscription);
         send(
                 FetchResponse.newBuilder()
@@ -338,29 +351,29 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
         forwarded.remove(subscription);
     }
 
-    private void refuse(int subscriptionId, ApiError error) {
-        context.meters().refused("fetch", error.reason().name());
+    private void reject(int subscriptionId, ApiError error) {
+        context.meters().rejected("fetch", error.reason().name());
         send(
                 FetchResponse.newBuilder()
                         .setSubscriptionId(subscriptionId)
-                        .setError(ErrorMapping.toStatus(error))
+                        .setError(ApiErrorMapper.toStatus(error))
                         .build());
     }
 
-    private void tell(TopicPartitions topic) {
+    private void sendPartitionCount(TopicPartitions topic) {
         send(FetchResponse.newBuilder().setTopicPartitions(topic).build());
     }
 
     private void send(FetchResponse response) {
-        send(FetchAnswer.of(response));
+        send(ZeroCopyFetchResponse.of(response));
     }
 
-    private void send(FetchAnswer answer) {
+    private void send(ZeroCopyFetchResponse message) {
         if (ended) {
             return;
         }
         try {
-            call.onNext(answer);
+            call.onNext(message);
         } catch (IllegalStateException | StatusRuntimeException closed) {
             // The call ended under our hands.
             close();
@@ -375,15 +388,15 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     private void fail(ApiError error) {
         if (!ended) {
             close();
-            call.onError(ErrorMapping.toException(error));
+            call.onError(ApiErrorMapper.toException(error));
         }
     }
 
-    private void endIdle() {
+    private void onIdleTimeout() {
         if (unsent.heldBytes() > 0) {
             reset();
         } else {
-            fail(StreamEnds.idle(context.limits().streamIdleMs()));
+            fail(StreamErrors.idle(context.limits().streamIdleMs()));
         }
     }
 
@@ -399,7 +412,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
     }
 
     private void reset() {
-        send(FetchAnswer.RESET);
+        send(ZeroCopyFetchResponse.RESET);
         close();
     }
 
@@ -414,79 +427,82 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreams.Str
             return;
         }
         ended = true;
-        idle.close();
+        idleTimeout.close();
         forwarded.close();
-        news.close();
+        partitionCounts.close();
         context.streams().remove(this);
         context.meters().streams("fetch", -1);
         subscriptions.endAll();
         ready.clear();
-        turn = null;
+        active = null;
     }
 
     /// A replica here does not serve it. Perhaps another node leads by now; who wants a follower's
     /// goes there by himself.
-    private void refusedHere(FetchSubscription subscription, ApiError error) {
-        boolean isHereOnly = caller.isForwarded() || subscription.source().isFollower();
-        if (!isHereOnly && LeaderRefusals.isOfTheLeader(error.reason())) {
-            forwarded.moved(subscription, error);
+    private void onLocalRejection(FetchSubscription subscription, ApiError error) {
+        boolean isLocalOnly = caller.isForwarded() || subscription.source().isFollower();
+        if (!isLocalOnly && LeaderErrors.isLeadershipError(error.reason())) {
+            forwarded.onLeaderLost(subscription, error);
         } else {
-            endWith(subscription, error);
+            endWithError(subscription, error);
         }
     }
 
-    /// What [ForwardedFetches] and [SubscriptionStarts] see of the stream.
-    private final class Place implements ForwardedFetches.Host, SubscriptionStarts.Host {
+    /// What [FetchForwarder] and [StartOffsetResolver] see of the stream.
+    private final class StreamHost
+            implements FetchForwarder.StreamCallbacks, StartOffsetResolver.StreamCallbacks {
 
         @Override
-        public void turn(Runnable event) {
-            event(event);
+        public void execute(Runnable event) {
+            submit(event);
         }
 
         @Override
-        public void serveHere(FetchSubscription subscription, Partition replica) {
+        public void serveLocally(FetchSubscription subscription, Partition replica) {
             serve(subscription, replica);
         }
 
         @Override
         public void begin(FetchSubscription subscription, ReadBounds bounds) {
             subscription.start(subscription.nextOffset());
-            subscription.served(bounds.leaderEpoch());
-            began(subscription, bounds);
+            subscription.onServed(bounds.leaderEpoch());
+            onStarted(subscription, bounds);
             ready.add(subscription);
         }
 
         /// The first answer says where it begins, even when there is nothing to read.
         @Override
-        public void began(FetchSubscription subscription, ReadBounds bounds) {
-            var answer = answer(subscription, bounds).setStartOffset(subscription.nextOffset());
-            send(answer.build());
+        public void onStarted(FetchSubscription subscription, ReadBounds bounds) {
+            var response =
+                    newResponse(subscription, bounds).setStartOffset(subscription.nextOffset());
+            send(response.build());
         }
 
         @Override
-        public void refused(FetchSubscription subscription, ApiError error) {
-            refusedHere(subscription, error);
+        public void onRejected(FetchSubscription subscription, ApiError error) {
+            onLocalRejection(subscription, error);
         }
 
         @Override
-        public void pushed(FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
+        public void onBatches(
+                FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
             int size = batches.remaining();
             creditBytes -= size;
             unsent.add(size);
-            var answer = answer(subscription, bounds);
-            send(answer.setRecordBatches(UnsafeByteOperations.unsafeWrap(batches)).build());
-            idle.touch();
+            var response = newResponse(subscription, bounds);
+            send(response.setRecordBatches(UnsafeByteOperations.unsafeWrap(batches)).build());
+            idleTimeout.touch();
             context.meters().fetchForwarded(size);
         }
 
         @Override
         public void end(FetchSubscription subscription, ApiError error) {
-            endWith(subscription, error);
+            endWithError(subscription, error);
         }
 
         @Override
         public long pushableBytes() {
-            return mayPush() ? creditBytes : 0;
+            return canPush() ? creditBytes : 0;
         }
     }
 }

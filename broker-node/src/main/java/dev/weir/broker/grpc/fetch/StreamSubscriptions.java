@@ -40,7 +40,7 @@ final class StreamSubscriptions {
                                     "the node has memory for about %d subscriptions on all streams; close unused readers, or increase WEIR_HEAP"
                                             .formatted(limit))
                             .with("limit", limit)
-                            .violating(
+                            .withViolation(
                                     "in.flight.memory.percent",
                                     "about " + limit + " subscriptions"));
         }

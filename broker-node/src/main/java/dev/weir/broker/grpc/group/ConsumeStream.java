@@ -4,16 +4,16 @@ package dev.weir.broker.grpc.group;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.Defects;
-import dev.weir.broker.error.StreamEnds;
+import dev.weir.broker.error.InternalErrors;
+import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.FetchMemory;
-import dev.weir.broker.limits.OpenStreams;
-import dev.weir.broker.net.ErrorMapping;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.Principal;
 import dev.weir.client.ClientException;
 import dev.weir.client.Consumer;
+import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.FetchedBatch;
-import dev.weir.client.RebalanceListener;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 
@@ -50,29 +50,29 @@ import java.util.function.Predicate;
 ///
 /// **Threading:** a virtual thread of its own does everything; the call's thread leaves word and
 /// wakes it.
-final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams.Stream {
+final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamRegistry.Stream {
 
-    private static final Duration POLL = Duration.ofSeconds(5);
-    private static final Duration CLOSE = Duration.ofSeconds(2);
-    private static final long WORD_MS = 100;
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+    private static final long SIGNAL_WAIT_MS = 100;
 
     private record Delivery(long id, TopicPartition partition, long nextOffset) {}
 
     /// Why the stream ends.
     ///
     /// @param error empty: the caller wanted it
-    private record End(Optional<ApiError> error) {}
+    private record EndReason(Optional<ApiError> error) {}
 
-    private final ConsumeStreams streams;
+    private final ConsumeStreamFactory streams;
     private final Principal principal;
     private final ServerCallStreamObserver<ConsumeResponse> call;
-    private final ConsumeWishes wishes;
+    private final ConsumeOptions options;
 
     /// What other threads leave here; `news` wakes this one.
-    private final AtomicLong processedUpTo = new AtomicLong();
+    private final AtomicLong lastProcessedId = new AtomicLong();
 
-    private final AtomicReference<@Nullable End> end = new AtomicReference<>();
-    private final Semaphore news = new Semaphore(0);
+    private final AtomicReference<@Nullable EndReason> end = new AtomicReference<>();
+    private final Semaphore signal = new Semaphore(0);
     private volatile @Nullable Consumer consumer;
 
     private final AtomicBoolean isMemoryRevoked = new AtomicBoolean();
@@ -81,7 +81,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
     /// reads ahead.
     private final FetchMemory.Lease memory;
 
-    private final HeldBatches held;
+    private final ConsumeBatchBuffer buffered;
     private final ArrayDeque<Delivery> unprocessed = new ArrayDeque<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
@@ -89,19 +89,19 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
     private long countedSkips;
 
     /// Whether the caller has had no room for a while, and nothing is read for it.
-    private boolean isBusy;
+    private boolean isPaused;
 
     ConsumeStream(
-            ConsumeStreams streams,
+            ConsumeStreamFactory streams,
             Principal principal,
             ServerCallStreamObserver<ConsumeResponse> call,
-            ConsumeWishes wishes) {
+            ConsumeOptions options) {
         this.streams = streams;
         this.principal = principal;
         this.call = call;
-        this.wishes = wishes;
+        this.options = options;
         this.memory = streams.largeBatches().lease(this::revokeMemory);
-        this.held = new HeldBatches(wishes.config().reader().skipCorrupt());
+        this.buffered = new ConsumeBatchBuffer(options.config().reader().skipCorrupt());
     }
 
     @Override
@@ -109,7 +109,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
         switch (request.getRequestCase()) {
             case START -> end(Optional.of(ApiError.badField("start", "must be sent once")));
             case PROCESSED -> {
-                processedUpTo.accumulateAndGet(request.getProcessed(), Math::max);
+                lastProcessedId.accumulateAndGet(request.getProcessed(), Math::max);
                 wake();
             }
             case REQUEST_NOT_SET ->
@@ -129,17 +129,17 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
 
     @Override
     public void stop() {
-        end(Optional.of(StreamEnds.stopping()));
+        end(Optional.of(StreamErrors.stopping()));
     }
 
     private void end(Optional<ApiError> error) {
-        end.compareAndSet(null, new End(error));
+        end.compareAndSet(null, new EndReason(error));
         wake();
     }
 
     /// Something may go on: answers can be written again, or the caller has left word.
     void wake() {
-        news.release();
+        signal.release();
         var polling = consumer;
         if (polling != null) {
             polling.wakeup();
@@ -153,100 +153,105 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
 
     /// The stream's whole life; on its own thread.
     void run() {
-        End why;
+        EndReason reason;
         try (var client = streams.client(principal)) {
-            var member = client.consumer(wishes.config(), new Rebalances());
+            var member = client.consumer(options.config(), new RebalanceHandler());
             consumer = member;
-            try (held;
+            try (buffered;
                     memory) {
-                why = serve(member);
-            } catch (ClientException.CorruptBatch damage) {
+                reason = serve(member);
+            } catch (ClientException.CorruptBatch corruption) {
                 // What was delivered before it is the caller's, and does not come again.
-                settle(member, _ -> true);
-                throw damage;
+                awaitAndCommit(member, _ -> true);
+                throw corruption;
             } finally {
-                member.close(CLOSE);
+                member.close(CLOSE_TIMEOUT);
             }
         } catch (ClientException e) {
-            why = new End(Optional.of(ErrorMapping.toError(e)));
+            reason = new EndReason(Optional.of(ApiErrorMapper.toError(e)));
         } catch (RuntimeException | Error e) {
-            why = new End(Optional.of(Defects.answer("the Consume stream", e)));
+            reason =
+                    new EndReason(
+                            Optional.of(InternalErrors.logAndConvert("the Consume stream", e)));
         }
         if (call.isCancelled()) {
             return;
         }
-        if (why.error().isPresent()) {
-            streams.refused(why.error().get());
-            call.onError(ErrorMapping.toException(why.error().get()));
+        if (reason.error().isPresent()) {
+            streams.recordRejection(reason.error().get());
+            call.onError(ApiErrorMapper.toException(reason.error().get()));
         } else {
             call.onCompleted();
         }
     }
 
-    private End serve(Consumer member) {
+    private EndReason serve(Consumer member) {
         while (true) {
-            hear(member);
-            var over = end.get();
-            if (over != null) {
+            commitProcessed(member);
+            var endReason = end.get();
+            if (endReason != null) {
                 if (!uncommitted.isEmpty()) {
-                    member.commit(takeUncommitted(member));
+                    member.commitSync(takeUncommitted(member));
                 }
-                return over;
+                return endReason;
             }
             if (isMemoryRevoked.getAndSet(false)) {
                 dropReadAhead(member);
             }
-            if (hasRoom() && !held.isEmpty()) {
-                deliver(held.next(wishes.recordsMax()));
-            } else if (hasRoom() && !memory.isWaiting()) {
-                isBusy = false;
+            if (canDeliver() && !buffered.isEmpty()) {
+                deliver(buffered.next(options.maxRecords()));
+            } else if (canDeliver() && !memory.isWaiting()) {
+                isPaused = false;
                 member.resume(member.assignment());
-                gather(member);
-            } else if (memory.isWaiting() || !awaitWord()) {
+                pollBatches(member);
+            } else if (memory.isWaiting() || !awaitSignal()) {
                 // The caller is busy for long, or memory is short. Polls go on: partitions come and
                 // go in them.
-                isBusy = true;
+                isPaused = true;
                 member.pause(member.assignment());
-                member.pollBatch(POLL).ifPresent(held::add);
+                member.pollBatch(POLL_TIMEOUT).ifPresent(buffered::add);
             }
             countSkips(member);
         }
     }
 
-    private boolean hasRoom() {
-        return unprocessed.size() < wishes.deliveriesMax() && call.isReady();
+    private boolean canDeliver() {
+        return unprocessed.size() < options.maxDeliveries() && call.isReady();
     }
 
     /// Waits for records, and takes what is there beside them: small batches share a delivery.
-    private void gather(Consumer member) {
-        var next = member.pollBatch(POLL);
+    private void pollBatches(Consumer member) {
+        var next = member.pollBatch(POLL_TIMEOUT);
         memory.release();
         while (next.isPresent()) {
-            held.add(next.get());
+            buffered.add(next.get());
             int sizeBytes = next.get().batch().sizeBytes();
-            if (sizeBytes > ConsumeWishes.CREDIT_BYTES && !memory.tryAdd(2L * sizeBytes)) {
+            if (sizeBytes > ConsumeOptions.CREDIT_BYTES && !memory.tryAdd(2L * sizeBytes)) {
                 dropReadAhead(member);
                 memory.await(2L * sizeBytes, this::wake);
                 return;
             }
-            next = held.hasRoomBeside(wishes.recordsMax()) ? pollBeside(member) : Optional.empty();
+            next =
+                    buffered.hasCapacity(options.maxRecords())
+                            ? pollWithoutWaiting(member)
+                            : Optional.empty();
         }
     }
 
     /// Frees every batch that has been read and not delivered. They are read again after a resume.
     private void dropReadAhead(Consumer member) {
-        var undelivered = held.clear();
+        var undelivered = buffered.clear();
         for (var partition : member.assignment()) {
             var first = undelivered.get(partition);
             var position = first == null ? member.position(partition) : OptionalLong.of(first);
             position.ifPresent(offset -> member.seek(partition, StartPosition.at(offset)));
         }
-        isBusy = true;
+        isPaused = true;
         member.pause(member.assignment());
         memory.release();
     }
 
-    private static Optional<FetchedBatch> pollBeside(Consumer member) {
+    private static Optional<FetchedBatch> pollWithoutWaiting(Consumer member) {
         try {
             return member.pollBatch(Duration.ZERO);
         } catch (ClientException.CorruptBatch _) {
@@ -255,7 +260,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
         }
     }
 
-    private void deliver(HeldBatches.Handout next) {
+    private void deliver(ConsumeBatchBuffer.DeliveryChunk next) {
         var partition = next.partition();
         if (next.records().isEmpty()) {
             // Processed together with what the caller has.
@@ -273,33 +278,33 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
     }
 
     private void countSkips(Consumer member) {
-        long skips = member.skippedBatches() + held.skippedBatches();
+        long skips = member.skippedBatches() + buffered.skippedBatches();
         if (skips > countedSkips) {
-            streams.skipped(skips - countedSkips);
+            streams.recordSkipped(skips - countedSkips);
             countedSkips = skips;
         }
     }
 
     /// Waits until the caller has processed what it has of some partitions, and commits it.
-    private void settle(Consumer member, Predicate<TopicPartition> partitions) {
-        long deadlineNs = System.nanoTime() + wishes.patience().toNanos();
-        hear(member);
+    private void awaitAndCommit(Consumer member, Predicate<TopicPartition> partitions) {
+        long deadlineNs = System.nanoTime() + options.revocationTimeout().toNanos();
+        commitProcessed(member);
         while (unprocessed.stream().anyMatch(each -> partitions.test(each.partition()))
                 && System.nanoTime() - deadlineNs < 0
                 && end.get() == null) {
-            var _ = awaitWord();
-            hear(member);
+            var _ = awaitSignal();
+            commitProcessed(member);
         }
         if (!uncommitted.isEmpty()) {
-            member.commit(takeUncommitted(member));
+            member.commitSync(takeUncommitted(member));
         }
     }
 
     /// Takes note of what the caller has processed, and commits it unless a commit is on its way.
-    private void hear(Consumer member) {
-        long upTo = processedUpTo.get();
+    private void commitProcessed(Consumer member) {
+        long processedId = lastProcessedId.get();
         for (var next = unprocessed.peek();
-                next != null && next.id() <= upTo;
+                next != null && next.id() <= processedId;
                 next = unprocessed.peek()) {
             unprocessed.remove();
             uncommitted.put(next.partition(), next.nextOffset());
@@ -317,37 +322,37 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
         return offsets;
     }
 
-    private final class Rebalances implements RebalanceListener {
+    private final class RebalanceHandler implements ConsumerRebalanceListener {
 
         @Override
-        public void onAssigned(Set<TopicPartition> partitions) {
+        public void onPartitionsAssigned(Set<TopicPartition> partitions) {
             var member = consumer;
-            if (isBusy && member != null) {
+            if (isPaused && member != null) {
                 member.pause(partitions);
             }
         }
 
         @Override
-        public void onRevoked(Set<TopicPartition> partitions) {
+        public void onPartitionsRevoked(Set<TopicPartition> partitions) {
             var member = consumer;
             if (member == null) {
                 return;
             }
-            held.drop(partitions);
-            settle(member, partitions::contains);
-            forget(partitions);
+            buffered.drop(partitions);
+            awaitAndCommit(member, partitions::contains);
+            dropUnprocessed(partitions);
         }
 
         @Override
-        public void onLost(Set<TopicPartition> partitions) {
-            held.drop(partitions);
+        public void onPartitionsLost(Set<TopicPartition> partitions) {
+            buffered.drop(partitions);
             uncommitted.keySet().removeAll(partitions);
-            forget(partitions);
+            dropUnprocessed(partitions);
         }
 
         /// What the caller says of these later is no longer ours to commit, even if a partition of
         /// that name comes back: others have read on, or the topic is another one.
-        private void forget(Set<TopicPartition> partitions) {
+        private void dropUnprocessed(Set<TopicPartition> partitions) {
             unprocessed.removeIf(each -> partitions.contains(each.partition()));
         }
     }
@@ -355,14 +360,14 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreams
     /// Waits a moment for the caller.
     ///
     /// @return whether there is news
-    private boolean awaitWord() {
+    private boolean awaitSignal() {
         try {
-            boolean isNews = news.tryAcquire(WORD_MS, TimeUnit.MILLISECONDS);
-            news.drainPermits();
-            return isNews;
+            boolean isSignalled = signal.tryAcquire(SIGNAL_WAIT_MS, TimeUnit.MILLISECONDS);
+            signal.drainPermits();
+            return isSignalled;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            end.compareAndSet(null, new End(Optional.of(StreamEnds.stopping())));
+            end.compareAndSet(null, new EndReason(Optional.of(StreamErrors.stopping())));
             return true;
         }
     }

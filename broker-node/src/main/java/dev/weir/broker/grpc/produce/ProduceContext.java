@@ -2,21 +2,21 @@
 package dev.weir.broker.grpc.produce;
 
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.StreamEnds;
+import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.OpenStreams;
+import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.produce.Sender;
-import dev.weir.broker.security.Caller;
-import dev.weir.turns.StreamTimers;
+import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.StreamTimer;
 
 import java.util.concurrent.Executor;
 
 /// What all produce streams of a node share.
 ///
-/// @param requests brings requests to partitions
-/// @param news tells senders how many partitions topics have
+/// @param dispatcher brings requests to partitions
+/// @param partitionCounts tells senders how many partitions topics have
 /// @param limits what senders are held to
 /// @param budget the node's bytes in flight
 /// @param workers bounded; encodes and compresses structured records
@@ -24,24 +24,24 @@ import java.util.concurrent.Executor;
 /// @param meters counts
 /// @param streams the node's open streams
 public record ProduceContext(
-        ProduceRequests requests,
-        TopicNews news,
+        ProduceRequestDispatcher dispatcher,
+        PartitionCountNotifier partitionCounts,
         ApiLimits limits,
         MemoryBudget budget,
         Executor workers,
-        StreamTimers timers,
+        StreamTimer timers,
         RequestMeters meters,
-        OpenStreams streams) {
+        OpenStreamRegistry streams) {
 
-    Sender sender(Caller caller) {
-        return requests.senders().of(caller);
+    ProduceSession newSession(RequestContext caller) {
+        return dispatcher.produceService().openSession(caller);
     }
 
-    ApiError idle() {
-        return StreamEnds.idle(limits.streamIdleMs());
+    ApiError idleError() {
+        return StreamErrors.idle(limits.streamIdleMs());
     }
 
-    ApiError stopping() {
-        return StreamEnds.stopping();
+    ApiError stoppingError() {
+        return StreamErrors.stopping();
     }
 }

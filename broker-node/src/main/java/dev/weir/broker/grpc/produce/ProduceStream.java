@@ -11,17 +11,17 @@ import dev.weir.api.v1.RecordPosition;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.IdleWatch;
-import dev.weir.broker.grpc.Outbox;
+import dev.weir.broker.grpc.StreamIdleTimeout;
+import dev.weir.broker.grpc.StreamOutbox;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.OpenStreams;
-import dev.weir.broker.limits.Overload;
-import dev.weir.broker.net.ErrorMapping;
-import dev.weir.broker.produce.Sender;
-import dev.weir.broker.security.Caller;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.OverloadErrors;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.SerialExecutor;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.turns.SerialTurns;
-import dev.weir.turns.StreamTimers;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -33,50 +33,52 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// One produce stream: credit, answers, and the end of silence.
 ///
 /// Three bounds keep it small: the sender's credit, the requests without an answer that was sent
-/// ([ApiLimits#UNANSWERED_MAX]), and the node's
+/// ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's
 /// [MemoryBudget][dev.weir.broker.limits.MemoryBudget]. Where the last two are reached the stream
 /// is not read, so the sender feels HTTP/2 flow control; overrunning the credit is an error of that
 /// request.
 ///
 /// **Threading:** inbound events come one at a time; answers on any thread. The counters are
 /// guarded by `this`, and nothing is called while it is held.
-final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams.Stream {
+final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamRegistry.Stream {
 
-    private static final int UNSAID = -1;
+    private static final int UNSET = -1;
 
     private final ProduceContext context;
     private final ServerCallStreamObserver<ProduceResponse> call;
-    private final Outbox<ProduceResponse> outbox;
-    private final SerialTurns encoding;
-    private final Sender sender;
-    private final TopicNews.Reader news;
+    private final StreamOutbox<ProduceResponse> outbox;
+    private final SerialExecutor encoding;
+    private final ProduceSession session;
+    private final PartitionCountNotifier.Subscriber partitionCounts;
     private final long ackTimeoutMs;
-    private final IdleWatch idle;
+    private final StreamIdleTimeout idleTimeout;
 
     private final AtomicBoolean closed = new AtomicBoolean();
     private long creditBytes;
-    private long owedBytes;
-    private int unanswered;
+    private long pendingCreditBytes;
+    private int pendingResponses;
     private boolean inboundPaused;
     private boolean halfClosed;
     private boolean stopping;
 
     ProduceStream(
-            ProduceContext context, Caller caller, ServerCallStreamObserver<ProduceResponse> call) {
+            ProduceContext context,
+            RequestContext caller,
+            ServerCallStreamObserver<ProduceResponse> call) {
         this.context = context;
-        this.sender = context.sender(caller);
-        this.news = context.news().new Reader(this::tell);
-        this.ackTimeoutMs = caller.timeLeftMs(StreamTimers.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        this.session = context.newSession(caller);
+        this.partitionCounts = context.partitionCounts().new Subscriber(this::sendPartitionCount);
+        this.ackTimeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
         this.call = call;
-        this.outbox = new Outbox<>(call, this::onAnswerSent);
-        this.encoding = new SerialTurns(context.workers());
+        this.outbox = new StreamOutbox<>(call, this::onResponseSent);
+        this.encoding = new SerialExecutor(context.workers());
         this.creditBytes = context.limits().produceCreditBytes();
-        this.idle =
-                new IdleWatch(
+        this.idleTimeout =
+                new StreamIdleTimeout(
                         context.timers(),
                         context.limits().streamIdleMs(),
-                        this::owesNothing,
-                        this::endIdle);
+                        this::hasNoPendingResponses,
+                        this::onIdleTimeout);
     }
 
     void start() {
@@ -85,31 +87,31 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         call.setOnCancelHandler(this::onCancelled);
         context.streams().add(this);
         context.meters().streams("produce", 1);
-        idle.start();
+        idleTimeout.start();
         call.request(1);
     }
 
     @Override
     public void onNext(ProduceRequest request) {
-        idle.touch();
+        idleTimeout.touch();
         int size = request.getSerializedSize();
         boolean overrun;
-        long held;
+        long availableCredit;
         synchronized (this) {
-            unanswered++;
-            held = creditBytes;
+            pendingResponses++;
+            availableCredit = creditBytes;
             overrun = size > creditBytes;
             if (!overrun) {
                 creditBytes -= size;
             }
         }
         if (overrun) {
-            refuse(request, 0, overrun(size, held));
+            reject(request, 0, overrun(size, availableCredit));
             requestNext();
             return;
         }
         context.meters().produceReceived(size);
-        long memoryBytes = ProduceRequests.memoryBytes(request);
+        long memoryBytes = ProduceRequestDispatcher.memoryBytes(request);
         var admission =
                 context.budget()
                         .acquire(
@@ -123,9 +125,9 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
                 process(request, size, memoryBytes);
                 requestNext();
             }
-            case WAITS -> context.meters().budgetWait();
-            case REFUSED -> {
-                refuse(request, size, Overload.ofMemory(context.budget()));
+            case QUEUED -> context.meters().budgetWait();
+            case REJECTED -> {
+                reject(request, size, OverloadErrors.ofMemory(context.budget()));
                 requestNext();
             }
         }
@@ -141,7 +143,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         synchronized (this) {
             halfClosed = true;
         }
-        completeWhenAnswered();
+        completeIfDrained();
     }
 
     @Override
@@ -149,12 +151,12 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         synchronized (this) {
             stopping = true;
         }
-        sender.stop();
-        completeWhenAnswered();
+        session.stop();
+        completeIfDrained();
     }
 
     private void process(ProduceRequest request, int size, long memoryBytes) {
-        if (!ProduceRequests.computes(request) && encoding.isIdle()) {
+        if (!ProduceRequestDispatcher.needsWorker(request) && encoding.isIdle()) {
             dispatch(request, size, memoryBytes);
             return;
         }
@@ -163,58 +165,62 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
             encoding.run(() -> dispatch(request, size, memoryBytes));
         } catch (RejectedExecutionException full) {
             context.budget().release(memoryBytes);
-            refuse(request, size, Overload.ofWorkers());
+            reject(request, size, OverloadErrors.ofWorkers());
         }
     }
 
     private void dispatch(ProduceRequest request, int size, long memoryBytes) {
-        long deadlineMs = StreamTimers.nowMs() + ackTimeoutMs;
-        context.requests()
-                .produce(request, sender, deadlineMs, new Answer(request, size, memoryBytes));
+        long deadlineMs = StreamTimer.nowMs() + ackTimeoutMs;
+        context.dispatcher()
+                .produce(
+                        request,
+                        session,
+                        deadlineMs,
+                        new RequestCallback(request, size, memoryBytes));
     }
 
     /// Like an answer that nobody asked for, and counted as one.
-    private void tell(TopicPartitions topic) {
+    private void sendPartitionCount(TopicPartitions topic) {
         synchronized (this) {
-            unanswered++;
+            pendingResponses++;
         }
         outbox.offer(ProduceResponse.newBuilder().setTopicPartitions(topic).build());
     }
 
     /// Keeps of the request only what its answer needs: the bytes are given back long before.
-    private final class Answer implements ProduceAnswer {
+    private final class RequestCallback implements ProduceResponseCallback {
 
         private final long requestId;
-        private final boolean silent;
+        private final boolean isAcksNone;
         private final int size;
         private final long memoryBytes;
         private final int topicPartitions;
 
-        Answer(ProduceRequest request, int size, long memoryBytes) {
+        RequestCallback(ProduceRequest request, int size, long memoryBytes) {
             this.topicPartitions =
-                    request.hasTopicPartitions() ? request.getTopicPartitions() : UNSAID;
+                    request.hasTopicPartitions() ? request.getTopicPartitions() : UNSET;
             this.requestId = request.getRequestId();
-            this.silent = request.getAcks() == Acks.ACKS_NONE;
+            this.isAcksNone = request.getAcks() == Acks.ACKS_NONE;
             this.size = size;
             this.memoryBytes = memoryBytes;
         }
 
         @Override
-        public void found(TopicImage topic) {
-            if (topicPartitions != UNSAID) {
-                news.goesBy(topic.name(), topicPartitions);
+        public void onTopicResolved(TopicImage topic) {
+            if (topicPartitions != UNSET) {
+                partitionCounts.track(topic.name(), topicPartitions);
             }
         }
 
         @Override
-        public void bytesReleased() {
+        public void onBytesReleased() {
             context.budget().release(memoryBytes);
         }
 
         @Override
-        public void accepted(List<Receipt> receipts, List<RecordPosition> positions) {
-            if (silent) {
-                acceptSilently(size);
+        public void onAccepted(List<Receipt> receipts, List<RecordPosition> positions) {
+            if (isAcksNone) {
+                acceptWithoutResponse(size);
             } else {
                 var response = ProduceResponse.newBuilder().setRequestId(requestId);
                 send(response.addAllReceipts(receipts), size);
@@ -222,14 +228,14 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         }
 
         @Override
-        public void refused(ApiError error) {
+        public void onRejected(ApiError error) {
             var response = ProduceResponse.newBuilder().setRequestId(requestId);
             send(response.setError(status(error)), size);
         }
     }
 
-    private void refuse(ProduceRequest request, int size, ApiError error) {
-        context.meters().refused("produce", error.reason().name());
+    private void reject(ProduceRequest request, int size, ApiError error) {
+        context.meters().rejected("produce", error.reason().name());
         var response = ProduceResponse.newBuilder().setRequestId(request.getRequestId());
         send(response.setError(status(error)), size);
     }
@@ -237,8 +243,8 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
     private void send(ProduceResponse.Builder response, int size) {
         long granted;
         synchronized (this) {
-            granted = size + owedBytes;
-            owedBytes = 0;
+            granted = size + pendingCreditBytes;
+            pendingCreditBytes = 0;
             creditBytes += granted;
         }
         outbox.offer(response.setCreditBytes(granted).build());
@@ -246,26 +252,28 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
 
     /// Nothing is said, but the credit must come back: with the next answer, or alone when there is
     /// none to come or much is owed.
-    private void acceptSilently(int size) {
-        boolean alone;
+    private void acceptWithoutResponse(int size) {
+        boolean sendsCreditOnly;
         synchronized (this) {
-            owedBytes += size;
-            alone = unanswered == 1 || owedBytes >= context.limits().produceCreditBytes() / 4;
-            if (!alone) {
-                unanswered--;
+            pendingCreditBytes += size;
+            sendsCreditOnly =
+                    pendingResponses == 1
+                            || pendingCreditBytes >= context.limits().produceCreditBytes() / 4;
+            if (!sendsCreditOnly) {
+                pendingResponses--;
             }
         }
-        if (alone) {
+        if (sendsCreditOnly) {
             send(ProduceResponse.newBuilder(), 0);
         } else {
             resume();
         }
     }
 
-    private void onAnswerSent() {
-        idle.touch();
+    private void onResponseSent() {
+        idleTimeout.touch();
         synchronized (this) {
-            unanswered--;
+            pendingResponses--;
         }
         resume();
     }
@@ -273,19 +281,19 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
     private void resume() {
         boolean resumes;
         synchronized (this) {
-            resumes = inboundPaused && takesMore();
+            resumes = inboundPaused && canReadMore();
             inboundPaused &= !resumes;
         }
         if (resumes) {
             call.request(1);
         }
-        completeWhenAnswered();
+        completeIfDrained();
     }
 
     private void requestNext() {
         boolean requests;
         synchronized (this) {
-            requests = takesMore();
+            requests = canReadMore();
             inboundPaused = !requests;
         }
         if (requests) {
@@ -293,15 +301,15 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         }
     }
 
-    private boolean takesMore() {
-        return !halfClosed && !stopping && unanswered < ApiLimits.UNANSWERED_MAX;
+    private boolean canReadMore() {
+        return !halfClosed && !stopping && pendingResponses < ApiLimits.MAX_PENDING_REQUESTS;
     }
 
-    private void completeWhenAnswered() {
+    private void completeIfDrained() {
         boolean complete;
         boolean stopped;
         synchronized (this) {
-            complete = (halfClosed || stopping) && unanswered == 0;
+            complete = (halfClosed || stopping) && pendingResponses == 0;
             stopped = !halfClosed;
         }
         if (!complete) {
@@ -309,19 +317,19 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
         }
         close();
         if (stopped) {
-            outbox.fail(ErrorMapping.toException(context.stopping()));
+            outbox.fail(ApiErrorMapper.toException(context.stoppingError()));
         } else {
             outbox.complete();
         }
     }
 
-    private synchronized boolean owesNothing() {
-        return unanswered == 0;
+    private synchronized boolean hasNoPendingResponses() {
+        return pendingResponses == 0;
     }
 
-    private void endIdle() {
+    private void onIdleTimeout() {
         close();
-        outbox.fail(ErrorMapping.toException(context.idle()));
+        outbox.fail(ApiErrorMapper.toException(context.idleError()));
     }
 
     private void onCancelled() {
@@ -331,27 +339,27 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreams
 
     private void close() {
         if (closed.compareAndSet(false, true)) {
-            idle.close();
-            sender.close();
-            news.close();
+            idleTimeout.close();
+            session.close();
+            partitionCounts.close();
             context.streams().remove(this);
             context.meters().streams("produce", -1);
         }
     }
 
     private static Status status(ApiError error) {
-        return ErrorMapping.toStatus(error);
+        return ApiErrorMapper.toStatus(error);
     }
 
-    private static ApiError overrun(long size, long held) {
+    private static ApiError overrun(long size, long availableCredit) {
         return ApiError.of(
                         ErrorReason.CREDIT_OVERRUN,
                         "a request of "
                                 + size
                                 + " bytes came with a credit of "
-                                + held
+                                + availableCredit
                                 + " left; wait for credit_bytes in answers")
-                .with("credit", held)
-                .violating("credit", "at most " + held + " bytes");
+                .with("credit", availableCredit)
+                .withViolation("credit", "at most " + availableCredit + " bytes");
     }
 }

@@ -48,9 +48,9 @@ public final class RecordSetEncoder {
     /// @param fixed the partition that the request names
     /// @param count partitions of the topic
     /// @param keyless partition for records without key when none is named
-    public record Placement(OptionalInt fixed, int count, int keyless) {
+    public record Partitioner(OptionalInt fixed, int count, int keyless) {
 
-        int of(NewRecord record) {
+        int partitionOf(NewRecord record) {
             if (fixed.isPresent()) {
                 return fixed.getAsInt();
             }
@@ -67,11 +67,11 @@ public final class RecordSetEncoder {
     /// @param recordIndexes which records of the request are in it, in order
     public record EncodedBatch(int partition, ByteBuffer batch, List<Integer> recordIndexes) {}
 
-    private static final class Open {
+    private static final class OpenBatch {
         private final RecordBatchBuilder builder;
         private final List<Integer> recordIndexes = new ArrayList<>();
 
-        Open(RecordBatchBuilder builder) {
+        OpenBatch(RecordBatchBuilder builder) {
             this.builder = builder;
         }
     }
@@ -79,56 +79,57 @@ public final class RecordSetEncoder {
     /// The batches of one request, ascending by partition.
     ///
     /// @throws ApiException `INVALID_REQUEST`, `INVALID_TIMESTAMP`, `MESSAGE_TOO_LARGE`
-    public List<EncodedBatch> encode(TopicImage topic, RecordSet set, Placement placement) {
+    public List<EncodedBatch> encode(TopicImage topic, RecordSet set, Partitioner partitioner) {
         if (set.getRecordsCount() == 0) {
             throw new ApiException(ApiError.badField("records.records", "must not be empty"));
         }
-        int batchBytesMax = batchLimits.applyAsInt(topic);
+        int maxBatchBytes = batchLimits.applyAsInt(topic);
         var compression = compression(set);
-        var sequence = set.hasSequence() ? checked(set.getSequence()) : null;
-        var open = new TreeMap<Integer, Open>();
+        var sequence = set.hasSequence() ? validate(set.getSequence()) : null;
+        var openBatches = new TreeMap<Integer, OpenBatch>();
         // Records for many partitions must not get a large buffer each.
-        int firstBytes =
+        int initialBytes =
                 Math.min(
-                        batchBytesMax,
+                        maxBatchBytes,
                         RecordBatchFormat.HEADER_BYTES
                                 + set.getSerializedSize()
-                                        / (placement.fixed.isPresent() ? 1 : placement.count));
+                                        / (partitioner.fixed.isPresent() ? 1 : partitioner.count));
         long now = wallClockMs.getAsLong();
         for (int index = 0; index < set.getRecordsCount(); index++) {
             var record = set.getRecords(index);
-            int partition = placement.of(record);
+            int partition = partitioner.partitionOf(record);
             var batch =
-                    open.computeIfAbsent(
+                    openBatches.computeIfAbsent(
                             partition,
                             _ ->
-                                    new Open(
+                                    new OpenBatch(
                                             new RecordBatchBuilder(
                                                     compression,
-                                                    batchBytesMax,
-                                                    new byte[firstBytes])));
-            if (sequence != null && open.size() > 1) {
+                                                    maxBatchBytes,
+                                                    new byte[initialBytes])));
+            if (sequence != null && openBatches.size() > 1) {
                 throw new ApiException(
                         ApiError.badField(
                                 "records.sequence",
                                 "needs all records in one partition: name `partition`, or send one"
                                         + " request a partition"));
             }
-            append(batch, record, index, now, batchBytesMax);
+            append(batch, record, index, now, maxBatchBytes);
         }
-        var batches = new ArrayList<EncodedBatch>(open.size());
-        open.forEach((partition, batch) -> batches.add(encoded(partition, batch, sequence)));
+        var batches = new ArrayList<EncodedBatch>(openBatches.size());
+        openBatches.forEach((partition, batch) -> batches.add(encoded(partition, batch, sequence)));
         return batches;
     }
 
-    private void append(Open batch, NewRecord record, int index, long now, int batchBytesMax) {
+    private void append(OpenBatch batch, NewRecord record, int index, long now, int maxBatchBytes) {
         long timestampMs = record.hasTimestampMs() ? record.getTimestampMs() : now;
         if (timestampMs < 0) {
             throw new ApiException(
                     ApiError.of(
                                     ErrorReason.INVALID_TIMESTAMP,
                                     "timestamp_ms of record " + index + " is negative")
-                            .violating("records.records[" + index + "].timestamp_ms", "0 or more"));
+                            .withViolation(
+                                    "records.records[" + index + "].timestamp_ms", "0 or more"));
         }
         boolean added =
                 batch.builder.tryAppend(
@@ -142,22 +143,23 @@ public final class RecordSetEncoder {
                                     ErrorReason.MESSAGE_TOO_LARGE,
                                     "the records of one partition in one request must fit into a"
                                             + " batch of "
-                                            + batchBytesMax
+                                            + maxBatchBytes
                                             + " bytes; record "
                                             + index
                                             + (batch.recordIndexes.isEmpty()
                                                     ? " alone does not; increase the topic's"
                                                             + " max.message.bytes"
                                                     : " does not; send fewer at once"))
-                            .with("limit", batchBytesMax)
-                            .violating(
+                            .with("limit", maxBatchBytes)
+                            .withViolation(
                                     "records.records[" + index + "]",
-                                    "at most " + batchBytesMax + " bytes a partition"));
+                                    "at most " + maxBatchBytes + " bytes a partition"));
         }
         batch.recordIndexes.add(index);
     }
 
-    private static EncodedBatch encoded(int partition, Open batch, @Nullable Sequence sequence) {
+    private static EncodedBatch encoded(
+            int partition, OpenBatch batch, @Nullable Sequence sequence) {
         if (sequence != null) {
             batch.builder.producer(
                     sequence.getProducerId(),
@@ -178,13 +180,13 @@ public final class RecordSetEncoder {
                                                         + set.getCompressionValue())));
     }
 
-    private static Sequence checked(Sequence sequence) {
-        boolean good =
+    private static Sequence validate(Sequence sequence) {
+        boolean isValid =
                 sequence.getProducerId() >= 0
                         && sequence.getProducerEpoch() >= 0
                         && sequence.getProducerEpoch() <= Short.MAX_VALUE
                         && sequence.getBaseSequence() >= 0;
-        if (!good) {
+        if (!isValid) {
             throw new ApiException(
                     ApiError.badField(
                             "records.sequence",

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.admin.ConfigChanges.Change;
-import dev.weir.broker.kafka.admin.ConfigChanges.Operation;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.admin.KafkaConfigAlterer.Change;
+import dev.weir.broker.kafka.admin.KafkaConfigAlterer.Operation;
 
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
@@ -14,31 +14,31 @@ import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsReso
 import java.util.List;
 
 /// Replaces a configuration: what the request does not name has its default again.
-final class AlterConfigsHandler implements Handler<AlterConfigsRequestData> {
+final class AlterConfigsHandler implements KafkaApiHandler<AlterConfigsRequestData> {
 
-    private final ConfigChanges changes;
+    private final KafkaConfigAlterer alterer;
 
-    AlterConfigsHandler(ConfigChanges changes) {
-        this.changes = changes;
+    AlterConfigsHandler(KafkaConfigAlterer alterer) {
+        this.alterer = alterer;
     }
 
     @Override
-    public void handle(AlterConfigsRequestData request, Call call) {
-        new Parts<AlterConfigsResource, AlterConfigsResourceResponse>(
+    public void handle(AlterConfigsRequestData request, KafkaCall call) {
+        new AdminBatch<AlterConfigsResource, AlterConfigsResourceResponse>(
                         resource ->
-                                changes.replace(
-                                                new ConfigTarget(
+                                alterer.replace(
+                                                new KafkaConfigResource(
                                                         resource.resourceType(),
                                                         resource.resourceName()),
                                                 changes(resource),
                                                 request.validateOnly(),
                                                 call.caller())
                                         .thenApply(_ -> response(resource)),
-                        (resource, why) ->
+                        (resource, error) ->
                                 response(resource)
-                                        .setErrorCode(why.code())
-                                        .setErrorMessage(why.message()))
-                .answer(
+                                        .setErrorCode(error.code())
+                                        .setErrorMessage(error.message()))
+                .executeAndRespond(
                         call,
                         request.resources(),
                         results -> new AlterConfigsResponseData().setResponses(results));

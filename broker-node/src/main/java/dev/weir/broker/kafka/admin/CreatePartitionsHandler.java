@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.TopicAdmin;
-import dev.weir.broker.admin.TopicAdmin.Alteration;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.NodeView;
+import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.admin.TopicAdminService.AlterRequest;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.security.TopicKey;
 
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -20,22 +20,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Gives topics more partitions.
-public final class CreatePartitionsHandler implements Handler<CreatePartitionsRequestData> {
+public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePartitionsRequestData> {
 
-    private final TopicAdmin topics;
-    private final NodeView node;
+    private final TopicAdminService topics;
+    private final KafkaClusterView node;
 
-    public CreatePartitionsHandler(TopicAdmin topics, NodeView node) {
+    public CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node) {
         this.topics = topics;
         this.node = node;
     }
 
     @Override
-    public void handle(CreatePartitionsRequestData request, Call call) {
-        new Parts<CreatePartitionsTopic, CreatePartitionsTopicResult>(
-                        topic -> grow(topic, request, call),
-                        (topic, why) -> refused(topic, why.asLookup()))
-                .answer(
+    public void handle(CreatePartitionsRequestData request, KafkaCall call) {
+        new AdminBatch<CreatePartitionsTopic, CreatePartitionsTopicResult>(
+                        topic -> addPartitions(topic, request, call),
+                        (topic, error) -> errorResult(topic, error.asLookup()))
+                .executeAndRespond(
                         call,
                         request.topics().stream()
                                 .map(topic -> request.topics().find(topic.name()))
@@ -44,22 +44,23 @@ public final class CreatePartitionsHandler implements Handler<CreatePartitionsRe
                         results -> new CreatePartitionsResponseData().setResults(results));
     }
 
-    private CompletionStage<CreatePartitionsTopicResult> grow(
-            CreatePartitionsTopic topic, CreatePartitionsRequestData request, Call call) {
+    private CompletionStage<CreatePartitionsTopicResult> addPartitions(
+            CreatePartitionsTopic topic, CreatePartitionsRequestData request, KafkaCall call) {
         if (request.topics().findAll(topic.name()).size() > 1) {
-            return refusal(topic, Refused.invalid("the request names this topic more than once"));
+            return reject(
+                    topic, KafkaAdminError.invalid("the request names this topic more than once"));
         }
         if (topic.assignments() != null) {
-            return refusal(
+            return reject(
                     topic,
-                    Refused.invalid(
+                    KafkaAdminError.invalid(
                             "Weir places replicas itself: give the number of partitions without an"
                                     + " assignment"));
         }
         if (topic.count() < 1 && node.image().topics().topic(topic.name()).isPresent()) {
-            return refusal(
+            return reject(
                     topic,
-                    new Refused(
+                    new KafkaAdminError(
                             Errors.INVALID_PARTITIONS,
                             "a topic with " + topic.count() + " partitions"));
         }
@@ -69,38 +70,39 @@ public final class CreatePartitionsHandler implements Handler<CreatePartitionsRe
                         .topic(topic.name())
                         .filter(found -> found.partitions().size() == topic.count())
                         .isPresent();
-        var wanted =
-                new Alteration(
+        var requested =
+                new AlterRequest(
                         OptionalInt.of(topic.count()), new TreeMap<>(), request.validateOnly());
         return topics.alter(
                         new TopicKey.ByName(topic.name()),
-                        wanted,
-                        Parts.caller(call, request.timeoutMs()))
+                        requested,
+                        AdminBatch.caller(call, request.timeoutMs()))
                 .thenApply(
                         _ ->
                                 isSame
-                                        ? refused(topic, noMore(topic))
+                                        ? errorResult(topic, alreadyHasCount(topic))
                                         : new CreatePartitionsTopicResult()
                                                 .setName(topic.name())
                                                 .setErrorMessage(null));
     }
 
     /// Programs take the refusal for the sign that somebody was faster.
-    private static Refused noMore(CreatePartitionsTopic topic) {
-        return new Refused(
+    private static KafkaAdminError alreadyHasCount(CreatePartitionsTopic topic) {
+        return new KafkaAdminError(
                 Errors.INVALID_PARTITIONS,
                 "the topic already has " + topic.count() + " partition(s)");
     }
 
-    private static CompletionStage<CreatePartitionsTopicResult> refusal(
-            CreatePartitionsTopic topic, Refused why) {
-        return CompletableFuture.completedStage(refused(topic, why));
+    private static CompletionStage<CreatePartitionsTopicResult> reject(
+            CreatePartitionsTopic topic, KafkaAdminError error) {
+        return CompletableFuture.completedStage(errorResult(topic, error));
     }
 
-    private static CreatePartitionsTopicResult refused(CreatePartitionsTopic topic, Refused why) {
+    private static CreatePartitionsTopicResult errorResult(
+            CreatePartitionsTopic topic, KafkaAdminError error) {
         return new CreatePartitionsTopicResult()
                 .setName(topic.name())
-                .setErrorCode(why.code())
-                .setErrorMessage(why.message());
+                .setErrorCode(error.code())
+                .setErrorMessage(error.message());
     }
 }

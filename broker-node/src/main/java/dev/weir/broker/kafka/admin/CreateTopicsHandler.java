@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.AdminRoom;
-import dev.weir.broker.admin.Changed;
-import dev.weir.broker.admin.TopicAdmin.NewTopic;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.Ids;
-import dev.weir.metadata.controller.core.CommandResult.TopicMade;
+import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.CommittedChange;
+import dev.weir.broker.admin.TopicAdminService.NewTopic;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -24,47 +24,47 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Makes topics.
-public final class CreateTopicsHandler implements Handler<CreateTopicsRequestData> {
+public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRequestData> {
 
     /// How requests ask for the cluster's own number.
-    private static final int AS_CONFIGURED = -1;
+    private static final int USE_DEFAULT = -1;
 
     private static final String METADATA_TOPIC = "__cluster_metadata";
 
-    private final AdminRoom room;
+    private final AdminServices adminServices;
 
-    public CreateTopicsHandler(AdminRoom room) {
-        this.room = room;
+    public CreateTopicsHandler(AdminServices adminServices) {
+        this.adminServices = adminServices;
     }
 
     @Override
-    public void handle(CreateTopicsRequestData request, Call call) {
-        new Parts<CreatableTopic, CreatableTopicResult>(
-                        topic -> create(topic, request, call), CreateTopicsHandler::refused)
-                .answer(
+    public void handle(CreateTopicsRequestData request, KafkaCall call) {
+        new AdminBatch<CreatableTopic, CreatableTopicResult>(
+                        topic -> create(topic, request, call), CreateTopicsHandler::errorResult)
+                .executeAndRespond(
                         call,
                         request.topics().stream()
                                 .map(topic -> request.topics().find(topic.name()))
                                 .distinct()
                                 .toList(),
                         results -> {
-                            var answer = new CreateTopicsResponseData();
-                            answer.topics().addAll(results);
-                            return answer;
+                            var response = new CreateTopicsResponseData();
+                            response.topics().addAll(results);
+                            return response;
                         });
     }
 
     private CompletionStage<CreatableTopicResult> create(
-            CreatableTopic topic, CreateTopicsRequestData request, Call call) {
+            CreatableTopic topic, CreateTopicsRequestData request, KafkaCall call) {
         if (request.topics().findAll(topic.name()).size() > 1) {
-            return refusal(topic, "the request names this topic more than once");
+            return reject(topic, "the request names this topic more than once");
         }
         if (topic.name().equals(METADATA_TOPIC)) {
-            return refusal(
+            return reject(
                     topic, "the name " + METADATA_TOPIC + " is reserved for the metadata log");
         }
         if (!topic.assignments().isEmpty()) {
-            return refusal(
+            return reject(
                     topic,
                     "Weir places replicas itself: give the number of partitions and the replication"
                             + " factor instead of an assignment");
@@ -73,43 +73,47 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
         for (var config : topic.configs()) {
             if (config.value() == null) {
                 return CompletableFuture.completedStage(
-                        refused(
+                        errorResult(
                                 topic,
-                                new Refused(
+                                new KafkaAdminError(
                                         Errors.INVALID_CONFIG, config.name() + " has no value")));
             }
-            configs.put(config.name(), ConfigType.canonical(config.name(), config.value()));
+            configs.put(config.name(), KafkaConfigType.canonical(config.name(), config.value()));
         }
-        var wanted =
+        var requested =
                 new NewTopic(
                         topic.name(),
-                        number(topic.numPartitions()),
-                        number(topic.replicationFactor()),
+                        optionalValue(topic.numPartitions()),
+                        optionalValue(topic.replicationFactor()),
                         configs,
                         request.validateOnly());
-        return room.topics()
-                .create(wanted, Parts.caller(call, request.timeoutMs()))
-                .thenApply(made -> result(made, configs));
+        return adminServices
+                .topics()
+                .create(requested, AdminBatch.caller(call, request.timeoutMs()))
+                .thenApply(created -> result(created, configs));
     }
 
-    private static OptionalInt number(int asked) {
-        return asked == AS_CONFIGURED ? OptionalInt.empty() : OptionalInt.of(asked);
+    private static OptionalInt optionalValue(int requested) {
+        return requested == USE_DEFAULT ? OptionalInt.empty() : OptionalInt.of(requested);
     }
 
-    private CreatableTopicResult result(Changed<TopicMade> made, Map<String, String> own) {
-        var partitions = made.result().partitions();
+    private CreatableTopicResult result(
+            CommittedChange<TopicCreatedOrAltered> created, Map<String, String> overrides) {
+        var partitions = created.result().partitions();
         int replicas = partitions.getFirst().replicas().size();
         return new CreatableTopicResult()
-                .setName(made.result().name())
-                .setTopicId(Ids.kafka(made.result().topicId()))
+                .setName(created.result().name())
+                .setTopicId(KafkaUuids.toKafka(created.result().topicId()))
                 .setErrorMessage(null)
                 .setNumPartitions(partitions.size())
                 .setReplicationFactor((short) replicas)
-                .setConfigs(configs(own, replicas));
+                .setConfigs(configs(overrides, replicas));
     }
 
-    private List<CreatableTopicConfigs> configs(Map<String, String> own, int replicas) {
-        return DescribeConfigsHandler.ofTopic(room.configs().ofNewTopic(own, replicas)).stream()
+    private List<CreatableTopicConfigs> configs(Map<String, String> overrides, int replicas) {
+        return DescribeConfigsHandler.ofTopic(
+                        adminServices.configs().describeNewTopic(overrides, replicas))
+                .stream()
                 .map(
                         config ->
                                 new CreatableTopicConfigs()
@@ -119,15 +123,16 @@ public final class CreateTopicsHandler implements Handler<CreateTopicsRequestDat
                 .toList();
     }
 
-    private static CompletionStage<CreatableTopicResult> refusal(
+    private static CompletionStage<CreatableTopicResult> reject(
             CreatableTopic topic, String message) {
-        return CompletableFuture.completedStage(refused(topic, Refused.invalid(message)));
+        return CompletableFuture.completedStage(
+                errorResult(topic, KafkaAdminError.invalid(message)));
     }
 
-    private static CreatableTopicResult refused(CreatableTopic topic, Refused why) {
+    private static CreatableTopicResult errorResult(CreatableTopic topic, KafkaAdminError error) {
         return new CreatableTopicResult()
                 .setName(topic.name())
-                .setErrorCode(why.code())
-                .setErrorMessage(why.message());
+                .setErrorCode(error.code())
+                .setErrorMessage(error.message());
     }
 }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.admin.DeleteRecordsService;
+import dev.weir.broker.admin.DeleteRecordsService.PartitionRequest;
 import dev.weir.broker.admin.DeletionOutcome;
-import dev.weir.broker.admin.RecordDeletions;
-import dev.weir.broker.admin.RecordDeletions.Wanted;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.routing.ReadStart;
-import dev.weir.broker.security.Caller;
 import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TopicKey;
 
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -25,50 +25,54 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /// Deletes the oldest records of partitions.
-public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestData> {
+public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecordsRequestData> {
 
-    private final RecordDeletions records;
+    private final DeleteRecordsService records;
 
-    public DeleteRecordsHandler(RecordDeletions records) {
+    public DeleteRecordsHandler(DeleteRecordsService records) {
         this.records = records;
     }
 
     /// One partition, with its place in the answer.
-    private record Part(Wanted wanted, DeleteRecordsPartitionResult place) {}
+    private record PartitionDeletion(
+            PartitionRequest request, DeleteRecordsPartitionResult result) {}
 
     @Override
-    public void handle(DeleteRecordsRequestData request, Call call) {
+    public void handle(DeleteRecordsRequestData request, KafkaCall call) {
         var response = new DeleteRecordsResponseData();
-        var parts = new ArrayList<Part>();
+        var parts = new ArrayList<PartitionDeletion>();
         for (var topic : offsets(request).entrySet()) {
-            var told = new DeleteRecordsTopicResult().setName(topic.getKey());
-            response.topics().add(told);
+            var topicResult = new DeleteRecordsTopicResult().setName(topic.getKey());
+            response.topics().add(topicResult);
             for (var partition : topic.getValue().entrySet()) {
-                var place =
+                var result =
                         new DeleteRecordsPartitionResult()
                                 .setPartitionIndex(partition.getKey())
                                 .setLowWatermark(-1);
-                told.partitions().add(place);
+                topicResult.partitions().add(result);
                 var key = new PartitionKey(new TopicKey.ByName(topic.getKey()), partition.getKey());
-                parts.add(new Part(new Wanted(key, new ReadStart.At(partition.getValue())), place));
+                parts.add(
+                        new PartitionDeletion(
+                                new PartitionRequest(key, new ReadStart.At(partition.getValue())),
+                                result));
             }
         }
-        var caller = Parts.caller(call, request.timeoutMs());
+        var caller = AdminBatch.caller(call, request.timeoutMs());
         // The valid partitions are one metadata change, which takes one round of the quorum. If
         // that fails as a whole, each partition is requested alone.
-        new Parts<List<Part>, Boolean>(
+        new AdminBatch<List<PartitionDeletion>, Boolean>(
                         all -> delete(rejectInvalid(all, caller), caller), (_, _) -> false)
-                .then(
+                .execute(
                         call,
                         List.of(parts),
                         done -> {
                             if (done.getFirst()) {
-                                call.answer(response);
+                                call.respond(response);
                             } else {
-                                new Parts<Part, Boolean>(
-                                                one -> delete(List.of(one), caller),
-                                                DeleteRecordsHandler::refused)
-                                        .answer(call, parts, _ -> response);
+                                new AdminBatch<PartitionDeletion, Boolean>(
+                                                part -> delete(List.of(part), caller),
+                                                DeleteRecordsHandler::setError)
+                                        .executeAndRespond(call, parts, _ -> response);
                             }
                         });
     }
@@ -86,52 +90,54 @@ public final class DeleteRecordsHandler implements Handler<DeleteRecordsRequestD
     }
 
     /// Sets the error of each invalid partition and returns the others.
-    private List<Part> rejectInvalid(List<Part> parts, Caller caller) {
-        var valid = new ArrayList<Part>();
+    private List<PartitionDeletion> rejectInvalid(
+            List<PartitionDeletion> parts, RequestContext caller) {
+        var valid = new ArrayList<PartitionDeletion>();
         for (var part : parts) {
             try {
-                records.validate(part.wanted(), caller);
+                records.validate(part.request(), caller);
                 valid.add(part);
             } catch (ApiException e) {
-                refused(part, Refused.of(e));
+                setError(part, KafkaAdminError.of(e));
             }
         }
         return valid;
     }
 
     /// @throws ApiException if one of them cannot be asked for
-    private CompletionStage<Boolean> delete(List<Part> parts, Caller caller) {
-        return records.delete(parts.stream().map(Part::wanted).toList(), caller)
+    private CompletionStage<Boolean> delete(List<PartitionDeletion> parts, RequestContext caller) {
+        return records.delete(parts.stream().map(PartitionDeletion::request).toList(), caller)
                 .thenApply(
                         outcomes -> {
                             for (int i = 0; i < outcomes.size(); i++) {
-                                fill(parts.get(i).place(), outcomes.get(i));
+                                fill(parts.get(i).result(), outcomes.get(i));
                             }
                             return true;
                         });
     }
 
-    private static void fill(DeleteRecordsPartitionResult place, DeletionOutcome outcome) {
+    private static void fill(DeleteRecordsPartitionResult result, DeletionOutcome outcome) {
         switch (outcome) {
-            case DeletionOutcome.Deleted deleted -> place.setLowWatermark(deleted.logStartOffset());
-            case DeletionOutcome.Refused refused ->
-                    place.setErrorCode(Refused.of(refused.error()).code());
+            case DeletionOutcome.Deleted deleted ->
+                    result.setLowWatermark(deleted.logStartOffset());
+            case DeletionOutcome.Rejected refused ->
+                    result.setErrorCode(KafkaAdminError.of(refused.error()).code());
         }
     }
 
-    private static boolean refused(Part part, Refused why) {
-        if (why.error() == Errors.INVALID_REQUEST && part.place().partitionIndex() < 0) {
-            part.place().setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    private static boolean setError(PartitionDeletion part, KafkaAdminError error) {
+        if (error.error() == Errors.INVALID_REQUEST && part.result().partitionIndex() < 0) {
+            part.result().setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
             return true;
         }
         // The service rejects an offset below -1 as malformed; for Kafka it is out of range.
         boolean isOutOfRange =
-                why.error() == Errors.INVALID_REQUEST
-                        && part.wanted().before() instanceof ReadStart.At(long offset)
+                error.error() == Errors.INVALID_REQUEST
+                        && part.request().before() instanceof ReadStart.At(long offset)
                         && offset < -1;
-        part.place()
+        part.result()
                 .setErrorCode(
-                        isOutOfRange ? Errors.OFFSET_OUT_OF_RANGE.code() : why.asLookup().code());
+                        isOutOfRange ? Errors.OFFSET_OUT_OF_RANGE.code() : error.asLookup().code());
         return true;
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.TopicAdmin;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.Ids;
-import dev.weir.broker.security.Caller;
+import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TopicKey;
 
 import org.apache.kafka.common.Uuid;
@@ -20,60 +20,66 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Deletes topics, by name or by id.
-public final class DeleteTopicsHandler implements Handler<DeleteTopicsRequestData> {
+public final class DeleteTopicsHandler implements KafkaApiHandler<DeleteTopicsRequestData> {
 
     /// Before it, requests have names alone, in a list of their own.
     private static final int VERSION_WITH_IDS = 6;
 
-    private final TopicAdmin topics;
+    private final TopicAdminService topics;
 
-    public DeleteTopicsHandler(TopicAdmin topics) {
+    public DeleteTopicsHandler(TopicAdminService topics) {
         this.topics = topics;
     }
 
     @Override
-    public void handle(DeleteTopicsRequestData request, Call call) {
+    public void handle(DeleteTopicsRequestData request, KafkaCall call) {
         var occurrences = new LinkedHashMap<DeleteTopicState, Integer>();
-        asked(request, call.version()).forEach(topic -> occurrences.merge(topic, 1, Integer::sum));
-        new Parts<DeleteTopicState, DeletableTopicResult>(
+        requestedTopics(request, call.version())
+                .forEach(topic -> occurrences.merge(topic, 1, Integer::sum));
+        new AdminBatch<DeleteTopicState, DeletableTopicResult>(
                         topic ->
                                 delete(
                                         topic,
                                         occurrences.getOrDefault(topic, 0),
-                                        Parts.caller(call, request.timeoutMs())),
-                        (topic, why) -> refused(topic, why.asLookup()))
-                .answer(
+                                        AdminBatch.caller(call, request.timeoutMs())),
+                        (topic, error) -> errorResult(topic, error.asLookup()))
+                .executeAndRespond(
                         call,
                         occurrences.keySet(),
                         results -> {
-                            var answer = new DeleteTopicsResponseData();
-                            answer.responses().addAll(results);
-                            return answer;
+                            var response = new DeleteTopicsResponseData();
+                            response.responses().addAll(results);
+                            return response;
                         });
     }
 
     private CompletionStage<DeletableTopicResult> delete(
-            DeleteTopicState topic, int occurrences, Caller caller) {
+            DeleteTopicState topic, int occurrences, RequestContext caller) {
         if ((topic.name() == null) == Uuid.ZERO_UUID.equals(topic.topicId())) {
             return CompletableFuture.completedStage(
-                    refused(
+                    errorResult(
                             topic,
-                            Refused.invalid("specify either the name or the id of a topic")));
+                            KafkaAdminError.invalid(
+                                    "specify either the name or the id of a topic")));
         }
         if (occurrences > 1) {
             return CompletableFuture.completedStage(
-                    refused(topic, Refused.invalid("the request names this topic more than once")));
+                    errorResult(
+                            topic,
+                            KafkaAdminError.invalid(
+                                    "the request names this topic more than once")));
         }
         return topics.delete(key(topic), caller)
                 .thenApply(
-                        gone ->
+                        deleted ->
                                 new DeletableTopicResult()
-                                        .setName(gone.result().name())
-                                        .setTopicId(Ids.kafka(gone.result().topicId()))
+                                        .setName(deleted.result().name())
+                                        .setTopicId(KafkaUuids.toKafka(deleted.result().topicId()))
                                         .setErrorMessage(null));
     }
 
-    private static List<DeleteTopicState> asked(DeleteTopicsRequestData request, int version) {
+    private static List<DeleteTopicState> requestedTopics(
+            DeleteTopicsRequestData request, int version) {
         return version >= VERSION_WITH_IDS
                 ? request.topics()
                 : request.topicNames().stream()
@@ -83,15 +89,15 @@ public final class DeleteTopicsHandler implements Handler<DeleteTopicsRequestDat
 
     private static TopicKey key(DeleteTopicState topic) {
         return topic.name() == null
-                ? new TopicKey.ById(Ids.uuid(topic.topicId()))
+                ? new TopicKey.ById(KafkaUuids.toJava(topic.topicId()))
                 : new TopicKey.ByName(topic.name());
     }
 
-    private static DeletableTopicResult refused(DeleteTopicState topic, Refused why) {
+    private static DeletableTopicResult errorResult(DeleteTopicState topic, KafkaAdminError error) {
         return new DeletableTopicResult()
                 .setName(topic.name())
                 .setTopicId(topic.topicId())
-                .setErrorCode(why.code())
-                .setErrorMessage(why.message());
+                .setErrorCode(error.code())
+                .setErrorMessage(error.message());
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ConfigValue;
-import dev.weir.broker.group.GroupTopic;
-import dev.weir.broker.group.classic.core.ClassicSettings;
+import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.classic.core.ClassicGroupSettings;
 import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
@@ -23,12 +23,13 @@ import java.util.function.ToLongFunction;
 final class DerivedBrokerConfigs {
 
     /// A computed configuration with its Kafka type.
-    record Entry(ConfigType type, ConfigValue value) {}
+    record Entry(KafkaConfigType type, EffectiveConfigValue value) {}
 
     /// A duration that Weir configures in milliseconds under `key`.
     private record Converted(String name, String key, TimeUnit unit) {}
 
-    private record Computed(String name, ConfigType type, ToLongFunction<ClusterImage> value) {}
+    private record Computed(
+            String name, KafkaConfigType type, ToLongFunction<ClusterImage> value) {}
 
     private static final List<Converted> CONVERTED =
             List.of(
@@ -47,11 +48,17 @@ final class DerivedBrokerConfigs {
     private static final List<Computed> COMPUTED =
             List.of(
                     constant(
-                            "group.min.session.timeout.ms", ClassicSettings.MIN_SESSION_TIMEOUT_MS),
+                            "group.min.session.timeout.ms",
+                            ClassicGroupSettings.MIN_SESSION_TIMEOUT_MS),
                     constant(
-                            "group.max.session.timeout.ms", ClassicSettings.MAX_SESSION_TIMEOUT_MS),
-                    constant("group.initial.rebalance.delay.ms", GroupSettings.GATHERING_MS),
-                    constant("group.consumer.session.timeout.ms", GroupSettings.BEAT_SESSION_MS),
+                            "group.max.session.timeout.ms",
+                            ClassicGroupSettings.MAX_SESSION_TIMEOUT_MS),
+                    constant(
+                            "group.initial.rebalance.delay.ms",
+                            GroupSettings.INITIAL_REBALANCE_DELAY_MS),
+                    constant(
+                            "group.consumer.session.timeout.ms",
+                            GroupSettings.CONSUMER_SESSION_TIMEOUT_MS),
                     constant(
                             "group.consumer.min.session.timeout.ms",
                             range(GroupConfigKeys.SESSION_TIMEOUT_MS).min()),
@@ -67,11 +74,11 @@ final class DerivedBrokerConfigs {
                     constant(
                             "group.consumer.max.heartbeat.interval.ms",
                             range(GroupConfigKeys.HEARTBEAT_INTERVAL_MS).max()),
-                    constant("offsets.topic.num.partitions", GroupTopic.PARTITIONS),
+                    constant("offsets.topic.num.partitions", OffsetsTopic.PARTITIONS),
                     new Computed(
                             "offsets.topic.replication.factor",
-                            ConfigType.SHORT,
-                            GroupTopic::replicationFactor));
+                            KafkaConfigType.SHORT,
+                            OffsetsTopic::replicationFactor));
 
     private DerivedBrokerConfigs() {}
 
@@ -83,12 +90,12 @@ final class DerivedBrokerConfigs {
     /// Returns the entries for one broker.
     ///
     /// @param values the broker's configuration, by Weir's key
-    static List<Entry> of(Map<String, ConfigValue> values, ClusterImage image) {
+    static List<Entry> of(Map<String, EffectiveConfigValue> values, ClusterImage image) {
         var entries = new ArrayList<Entry>();
         for (var converted : CONVERTED) {
             var millis = values.get(converted.key());
             if (millis != null) {
-                entries.add(new Entry(ConfigType.INT, convert(converted, millis)));
+                entries.add(new Entry(KafkaConfigType.INT, convert(converted, millis)));
             }
         }
         for (var computed : COMPUTED) {
@@ -96,15 +103,15 @@ final class DerivedBrokerConfigs {
             entries.add(
                     new Entry(
                             computed.type(),
-                            new ConfigValue(
+                            new EffectiveConfigValue(
                                     computed.name(), text, Source.DEFAULT, text, "", false)));
         }
         return entries;
     }
 
     /// A converted value is never reported as dynamic, because tools write dynamic values back.
-    private static ConfigValue convert(Converted converted, ConfigValue millis) {
-        return new ConfigValue(
+    private static EffectiveConfigValue convert(Converted converted, EffectiveConfigValue millis) {
+        return new EffectiveConfigValue(
                 converted.name(),
                 inUnit(millis.value(), converted.unit()),
                 millis.source() == Source.DEFAULT ? Source.DEFAULT : Source.FILE,
@@ -125,6 +132,6 @@ final class DerivedBrokerConfigs {
     }
 
     private static Computed constant(String name, long value) {
-        return new Computed(name, ConfigType.INT, _ -> value);
+        return new Computed(name, KafkaConfigType.INT, _ -> value);
     }
 }

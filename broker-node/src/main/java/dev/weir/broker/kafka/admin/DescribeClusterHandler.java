@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.NodeView;
-import dev.weir.broker.kafka.NodeView.Broker;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaClusterView.Broker;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.metadata.image.BrokerState;
 
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -14,56 +14,62 @@ import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClust
 import org.apache.kafka.common.protocol.Errors;
 
 /// Which brokers there are.
-public final class DescribeClusterHandler implements Handler<DescribeClusterRequestData> {
+public final class DescribeClusterHandler implements KafkaApiHandler<DescribeClusterRequestData> {
 
     /// The kind of address that clients use; the other one is controllers'.
-    private static final byte OF_BROKERS = 1;
+    private static final byte BROKER_ENDPOINT_TYPE = 1;
 
-    private static final byte OF_CONTROLLERS = 2;
+    private static final byte CONTROLLER_ENDPOINT_TYPE = 2;
 
-    private final NodeView node;
-    private final Access access;
+    private final KafkaClusterView node;
+    private final AccessControl access;
 
-    public DescribeClusterHandler(NodeView node, Access access) {
+    public DescribeClusterHandler(KafkaClusterView node, AccessControl access) {
         this.node = node;
         this.access = access;
     }
 
     @Override
-    public void handle(DescribeClusterRequestData request, Call call) {
-        if (request.endpointType() != OF_BROKERS) {
+    public void handle(DescribeClusterRequestData request, KafkaCall call) {
+        if (request.endpointType() != BROKER_ENDPOINT_TYPE) {
             var error =
-                    request.endpointType() == OF_CONTROLLERS
+                    request.endpointType() == CONTROLLER_ENDPOINT_TYPE
                             ? Errors.MISMATCHED_ENDPOINT_TYPE
                             : Errors.UNSUPPORTED_ENDPOINT_TYPE;
-            call.answer(
+            call.respond(
                     new DescribeClusterResponseData()
                             .setErrorCode(error.code())
                             .setErrorMessage(
                                     "this is a broker's address; there is none of controllers"));
             return;
         }
-        var answer =
+        var response =
                 new DescribeClusterResponseData()
                         .setErrorMessage(null)
                         .setClusterId(node.clusterId())
-                        .setControllerId(node.shown(node.nodeId()))
-                        .setEndpointType(OF_BROKERS);
+                        .setControllerId(node.advertisedId(node.nodeId()))
+                        .setEndpointType(BROKER_ENDPOINT_TYPE);
         if (request.includeClusterAuthorizedOperations()) {
-            answer.setClusterAuthorizedOperations(Permissions.ofCluster(access, call.caller()));
+            response.setClusterAuthorizedOperations(
+                    AuthorizedOperations.ofCluster(access, call.caller()));
         }
-        node.brokers().forEach(broker -> answer.brokers().add(live(broker)));
+        node.brokers().forEach(broker -> response.brokers().add(describe(broker)));
         if (request.includeFencedBrokers() && !node.isGateway()) {
             node.image().brokers().all().stream()
                     .filter(BrokerState::isFenced)
                     .map(BrokerState::registration)
-                    .map(away -> new Broker(away.nodeId(), away.clientEndpoint(), away.rack()))
-                    .forEach(away -> answer.brokers().add(live(away).setIsFenced(true)));
+                    .map(
+                            fenced ->
+                                    new Broker(
+                                            fenced.nodeId(),
+                                            fenced.clientEndpoint(),
+                                            fenced.rack()))
+                    .forEach(fenced -> response.brokers().add(describe(fenced).setIsFenced(true)));
         }
-        call.answer(answer);
+        call.respond(response);
     }
 
-    private static DescribeClusterBroker live(Broker broker) {
+    private static DescribeClusterBroker describe(Broker broker) {
         return new DescribeClusterBroker()
                 .setBrokerId(broker.id())
                 .setHost(broker.endpoint().host())

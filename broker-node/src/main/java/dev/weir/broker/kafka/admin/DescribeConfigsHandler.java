@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ConfigAdmin;
-import dev.weir.broker.admin.ConfigValue;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.NodeView;
+import dev.weir.broker.admin.ConfigAdminService;
+import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 
@@ -24,26 +24,26 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// What is configured for topics and brokers, under Kafka's names.
-public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequestData> {
+public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeConfigsRequestData> {
 
-    private final ConfigAdmin configs;
-    private final NodeView node;
+    private final ConfigAdminService configs;
+    private final KafkaClusterView node;
 
-    public DescribeConfigsHandler(ConfigAdmin configs, NodeView node) {
+    public DescribeConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
         this.configs = configs;
         this.node = node;
     }
 
     @Override
-    public void handle(DescribeConfigsRequestData request, Call call) {
-        new Parts<DescribeConfigsResource, DescribeConfigsResult>(
+    public void handle(DescribeConfigsRequestData request, KafkaCall call) {
+        new AdminBatch<DescribeConfigsResource, DescribeConfigsResult>(
                         resource ->
                                 CompletableFuture.completedStage(describe(resource, request, call)),
-                        (resource, why) ->
+                        (resource, error) ->
                                 result(resource)
-                                        .setErrorCode(why.code())
-                                        .setErrorMessage(why.message()))
-                .answer(
+                                        .setErrorCode(error.code())
+                                        .setErrorMessage(error.message()))
+                .executeAndRespond(
                         call,
                         request.resources(),
                         results -> new DescribeConfigsResponseData().setResults(results));
@@ -57,24 +57,25 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
     }
 
     private DescribeConfigsResult describe(
-            DescribeConfigsResource resource, DescribeConfigsRequestData request, Call call) {
-        var target = new ConfigTarget(resource.resourceType(), resource.resourceName());
+            DescribeConfigsResource resource, DescribeConfigsRequestData request, KafkaCall call) {
+        var target = new KafkaConfigResource(resource.resourceType(), resource.resourceName());
         var values = configs.describe(target.scope(node), call.caller()).values();
-        var shown =
+        var entries =
                 switch (target.type()) {
-                    case ConfigTarget.TOPIC -> ofTopic(values);
-                    case ConfigTarget.GROUP -> ofGroup(values);
+                    case KafkaConfigResource.TOPIC -> ofTopic(values);
+                    case KafkaConfigResource.GROUP -> ofGroup(values);
                     default -> ofBroker(values);
                 };
-        if (target.type() == ConfigTarget.BROKER && target.name().isEmpty()) {
+        if (target.type() == KafkaConfigResource.BROKER && target.name().isEmpty()) {
             // The default broker resource has only the values that were set on it.
-            shown.removeIf(entry -> entry.configSource() != ConfigSources.of(Source.CLUSTER));
+            entries.removeIf(
+                    entry -> entry.configSource() != KafkaConfigSources.of(Source.CLUSTER));
         }
-        var wanted = resource.configurationKeys();
-        if (wanted != null && !wanted.isEmpty()) {
-            shown.removeIf(entry -> !wanted.contains(entry.name()));
+        var requested = resource.configurationKeys();
+        if (requested != null && !requested.isEmpty()) {
+            entries.removeIf(entry -> !requested.contains(entry.name()));
         }
-        for (var entry : shown) {
+        for (var entry : entries) {
             if (!request.includeSynonyms()) {
                 entry.setSynonyms(List.of());
             }
@@ -82,34 +83,34 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
                 entry.setDocumentation(null);
             }
         }
-        return result(resource).setConfigs(shown);
+        return result(resource).setConfigs(entries);
     }
 
-    private static List<DescribeConfigsResourceResult> ofGroup(List<ConfigValue> values) {
+    private static List<DescribeConfigsResourceResult> ofGroup(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         for (var value : values) {
             var name = value.name();
-            entries.add(entry(name, ConfigType.ofTopicKey(name), value, "group." + name));
+            entries.add(entry(name, KafkaConfigType.ofTopicKey(name), value, "group." + name));
         }
         return entries;
     }
 
     /// Returns all entries of a topic, including the keys that Weir only stores.
-    static List<DescribeConfigsResourceResult> ofTopic(List<ConfigValue> values) {
+    static List<DescribeConfigsResourceResult> ofTopic(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var names = byName(values);
         for (var value : values) {
             entries.add(
                     entry(
                             value.name(),
-                            ConfigType.ofTopicKey(value.name()),
+                            KafkaConfigType.ofTopicKey(value.name()),
                             value,
-                            BrokerNames.ofTopicKey(value.name())));
+                            KafkaBrokerConfigs.ofTopicKey(value.name())));
         }
-        for (var key : ConfigKeys.kept()) {
-            if (!names.containsKey(key.name()) && ConfigKeys.isOfTopics(key)) {
+        for (var key : ConfigKeys.ignored()) {
+            if (!names.containsKey(key.name()) && ConfigKeys.isTopicLevel(key)) {
                 var unset =
-                        new ConfigValue(
+                        new EffectiveConfigValue(
                                 key.name(),
                                 key.defaultText(),
                                 Source.DEFAULT,
@@ -117,39 +118,48 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
                                 key.doc(),
                                 true);
                 entries.add(
-                        entry(key.name(), ConfigType.ofTopicKey(key.name()), unset, key.name()));
+                        entry(
+                                key.name(),
+                                KafkaConfigType.ofTopicKey(key.name()),
+                                unset,
+                                key.name()));
             }
         }
         return entries;
     }
 
-    private List<DescribeConfigsResourceResult> ofBroker(List<ConfigValue> values) {
+    private List<DescribeConfigsResourceResult> ofBroker(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var byName = byName(values);
-        for (var named : BrokerNames.all()) {
-            var value = byName.get(named.key());
+        for (var mapping : KafkaBrokerConfigs.all()) {
+            var value = byName.get(mapping.key());
             if (value == null) {
                 value =
-                        new ConfigValue(
-                                "", named.fixed(), Source.DEFAULT, named.fixed(), "", false);
+                        new EffectiveConfigValue(
+                                "",
+                                mapping.fixedValue(),
+                                Source.DEFAULT,
+                                mapping.fixedValue(),
+                                "",
+                                false);
             }
-            var entry = entry(named.name(), named.type(), value, named.name());
-            if (!named.key().isEmpty() && !named.isDynamic() && value.value().isEmpty()) {
+            var entry = entry(mapping.name(), mapping.type(), value, mapping.name());
+            if (!mapping.key().isEmpty() && !mapping.isDynamic() && value.value().isEmpty()) {
                 // An optional key that is not set, such as broker.rack, is null in Kafka.
                 entry.setValue(null).setSynonyms(List.of());
             }
-            entries.add(entry.setReadOnly(!named.isDynamic()));
+            entries.add(entry.setReadOnly(!mapping.isDynamic()));
         }
         for (var derived : DerivedBrokerConfigs.of(byName, node.image())) {
             var name = derived.value().name();
             entries.add(entry(name, derived.type(), derived.value(), name).setReadOnly(true));
         }
         for (var value : values) {
-            if (ConfigKeys.isKept(value.name())) {
+            if (ConfigKeys.isIgnored(value.name())) {
                 entries.add(
                         entry(
                                 value.name(),
-                                ConfigType.ofTopicKey(value.name()),
+                                KafkaConfigType.ofTopicKey(value.name()),
                                 value,
                                 value.name()));
             } else if (value.isSensitive()) {
@@ -160,41 +170,42 @@ public final class DescribeConfigsHandler implements Handler<DescribeConfigsRequ
     }
 
     /// Describes a secret as Kafka describes a password: sensitive, with a null value.
-    private static DescribeConfigsResourceResult sensitiveEntry(ConfigValue value) {
-        var entry = entry(value.name(), ConfigType.PASSWORD, value, value.name());
+    private static DescribeConfigsResourceResult sensitiveEntry(EffectiveConfigValue value) {
+        var entry = entry(value.name(), KafkaConfigType.PASSWORD, value, value.name());
         entry.synonyms().forEach(synonym -> synonym.setValue(null));
         return entry.setValue(null).setIsSensitive(true).setReadOnly(!value.isDynamic());
     }
 
-    private static Map<String, ConfigValue> byName(List<ConfigValue> values) {
-        return values.stream().collect(Collectors.toMap(ConfigValue::name, Function.identity()));
+    private static Map<String, EffectiveConfigValue> byName(List<EffectiveConfigValue> values) {
+        return values.stream()
+                .collect(Collectors.toMap(EffectiveConfigValue::name, Function.identity()));
     }
 
-    /// @param general what the key is called where it is set for brokers
+    /// @param brokerKey what the key is called where it is set for brokers
     private static DescribeConfigsResourceResult entry(
-            String name, ConfigType type, ConfigValue value, String general) {
+            String name, KafkaConfigType type, EffectiveConfigValue value, String brokerKey) {
         var synonyms = new ArrayList<DescribeConfigsSynonym>();
         synonyms.add(
                 new DescribeConfigsSynonym()
                         .setName(
                                 value.source() == Source.TOPIC || value.source() == Source.GROUP
                                         ? name
-                                        : general)
+                                        : brokerKey)
                         .setValue(value.value())
-                        .setSource(ConfigSources.of(value.source())));
+                        .setSource(KafkaConfigSources.of(value.source())));
         if (value.source() != Source.DEFAULT) {
             synonyms.add(
                     new DescribeConfigsSynonym()
-                            .setName(general)
+                            .setName(brokerKey)
                             .setValue(value.defaultValue())
-                            .setSource(ConfigSources.of(Source.DEFAULT)));
+                            .setSource(KafkaConfigSources.of(Source.DEFAULT)));
         }
         return new DescribeConfigsResourceResult()
                 .setName(name)
                 .setValue(value.value())
-                .setConfigSource(ConfigSources.of(value.source()))
+                .setConfigSource(KafkaConfigSources.of(value.source()))
                 .setSynonyms(synonyms)
-                .setConfigType(type.number())
+                .setConfigType(type.id())
                 .setDocumentation(value.description());
     }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ReplicaUsages;
-import dev.weir.broker.admin.ReplicaUsages.OfTopic;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
+import dev.weir.broker.admin.ReplicaDiskUsageService;
+import dev.weir.broker.admin.ReplicaDiskUsageService.TopicUsage;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.metadata.image.BrokerState;
 
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
@@ -22,47 +22,49 @@ import java.util.List;
 import java.util.UUID;
 
 /// What partitions take of this node's disks.
-public final class DescribeLogDirsHandler implements Handler<DescribeLogDirsRequestData> {
+public final class DescribeLogDirsHandler implements KafkaApiHandler<DescribeLogDirsRequestData> {
 
-    private final ReplicaUsages usages;
+    private final ReplicaDiskUsageService usages;
     private final List<Path> directories;
 
     /// @param directories of this node, in the order in which it registers them
-    public DescribeLogDirsHandler(ReplicaUsages usages, List<Path> directories) {
+    public DescribeLogDirsHandler(ReplicaDiskUsageService usages, List<Path> directories) {
         this.usages = usages;
         this.directories = List.copyOf(directories);
     }
 
     @Override
-    public void handle(DescribeLogDirsRequestData request, Call call) {
-        new Parts<DescribeLogDirsRequestData, DescribeLogDirsResponseData>(
-                        all -> usages.ofNode(call.caller()).thenApply(used -> answer(all, used)),
-                        (_, why) -> new DescribeLogDirsResponseData().setErrorCode(why.code()))
-                .answer(call, List.of(request), List::getFirst);
+    public void handle(DescribeLogDirsRequestData request, KafkaCall call) {
+        new AdminBatch<DescribeLogDirsRequestData, DescribeLogDirsResponseData>(
+                        all ->
+                                usages.describeNode(call.caller())
+                                        .thenApply(topicUsages -> response(all, topicUsages)),
+                        (_, error) -> new DescribeLogDirsResponseData().setErrorCode(error.code()))
+                .executeAndRespond(call, List.of(request), List::getFirst);
     }
 
-    private DescribeLogDirsResponseData answer(
-            DescribeLogDirsRequestData request, List<OfTopic> used) {
+    private DescribeLogDirsResponseData response(
+            DescribeLogDirsRequestData request, List<TopicUsage> topicUsages) {
         var results = new ArrayList<DescribeLogDirsResult>();
         var broker = usages.metadata().image().brokers().broker(usages.nodeId());
         var ids = broker.map(state -> state.registration().directories()).orElse(List.of());
         for (int i = 0; i < Math.min(ids.size(), directories.size()); i++) {
-            var result = room(directories.get(i));
+            var result = describeDirectory(directories.get(i));
             if (broker.map(BrokerState::failedDirectories).orElseThrow().contains(ids.get(i))) {
                 result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
             }
-            results.add(result.setTopics(topics(request, used, ids.get(i))));
+            results.add(result.setTopics(topics(request, topicUsages, ids.get(i))));
         }
         return new DescribeLogDirsResponseData().setResults(results);
     }
 
     private static List<DescribeLogDirsTopic> topics(
-            DescribeLogDirsRequestData request, List<OfTopic> used, UUID directory) {
+            DescribeLogDirsRequestData request, List<TopicUsage> topicUsages, UUID directory) {
         var topics = new ArrayList<DescribeLogDirsTopic>();
-        for (var topic : used) {
+        for (var topic : topicUsages) {
             var partitions =
                     topic.replicas().stream()
-                            .filter(replica -> isAsked(request, topic, replica.partition()))
+                            .filter(replica -> isRequested(request, topic, replica.partition()))
                             .filter(
                                     replica ->
                                             topic.topic()
@@ -86,16 +88,16 @@ public final class DescribeLogDirsHandler implements Handler<DescribeLogDirsRequ
         return topics;
     }
 
-    private static boolean isAsked(
-            DescribeLogDirsRequestData request, OfTopic topic, int partition) {
+    private static boolean isRequested(
+            DescribeLogDirsRequestData request, TopicUsage topic, int partition) {
         if (request.topics() == null) {
             return true;
         }
-        var asked = request.topics().find(topic.topic().name());
-        return asked != null && asked.partitions().contains(partition);
+        var requested = request.topics().find(topic.topic().name());
+        return requested != null && requested.partitions().contains(partition);
     }
 
-    private static DescribeLogDirsResult room(Path directory) {
+    private static DescribeLogDirsResult describeDirectory(Path directory) {
         var result = new DescribeLogDirsResult().setLogDir(directory.toString());
         try {
             var store = Files.getFileStore(directory);

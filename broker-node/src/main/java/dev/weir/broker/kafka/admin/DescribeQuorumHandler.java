@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.QuorumReplication;
-import dev.weir.broker.admin.QuorumReplication.Description;
+import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.QuorumReplicationService.Description;
 import dev.weir.broker.config.HostPort;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.Ids;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.metadata.quorum.QuorumStatus;
 
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
@@ -23,34 +23,34 @@ import java.util.List;
 
 /// Handles `DescribeQuorum` (KIP-595, KIP-836): the voters and observers of the metadata quorum
 /// with their replication progress. Any node returns the leader's view.
-public final class DescribeQuorumHandler implements Handler<DescribeQuorumRequestData> {
+public final class DescribeQuorumHandler implements KafkaApiHandler<DescribeQuorumRequestData> {
 
-    private static final String LOG = "__cluster_metadata";
+    private static final String METADATA_TOPIC = "__cluster_metadata";
 
     private static final int FIRST_WITH_TIMESTAMPS = 1;
 
     /// From which version on an answer names directories and addresses.
     private static final int FIRST_WITH_NODES = 2;
 
-    private final QuorumReplication quorum;
+    private final QuorumReplicationService quorum;
 
-    public DescribeQuorumHandler(QuorumReplication quorum) {
+    public DescribeQuorumHandler(QuorumReplicationService quorum) {
         this.quorum = quorum;
     }
 
     @Override
-    public void handle(DescribeQuorumRequestData request, Call call) {
+    public void handle(DescribeQuorumRequestData request, KafkaCall call) {
         if (!isForMetadataLog(request)) {
-            call.answer(unknownPartitions(request));
+            call.respond(unknownPartitions(request));
             return;
         }
-        new Parts<DescribeQuorumRequestData, DescribeQuorumResponseData>(
+        new AdminBatch<DescribeQuorumRequestData, DescribeQuorumResponseData>(
                         _ ->
                                 quorum.describe(call.caller())
                                         .thenApply(
                                                 described -> response(described, call.version())),
-                        (_, why) -> error(why))
-                .answer(call, List.of(request), List::getFirst);
+                        (_, error) -> error(error))
+                .executeAndRespond(call, List.of(request), List::getFirst);
     }
 
     private static boolean isForMetadataLog(DescribeQuorumRequestData request) {
@@ -58,7 +58,7 @@ public final class DescribeQuorumHandler implements Handler<DescribeQuorumReques
             return false;
         }
         var topic = request.topics().getFirst();
-        return topic.topicName().equals(LOG)
+        return topic.topicName().equals(METADATA_TOPIC)
                 && topic.partitions().size() == 1
                 && topic.partitions().getFirst().partitionIndex() == 0;
     }
@@ -75,23 +75,25 @@ public final class DescribeQuorumHandler implements Handler<DescribeQuorumReques
                                         .setPartitionIndex(partition.partitionIndex())
                                         .setErrorCode(error.code())
                                         .setErrorMessage(
-                                                "only partition 0 of " + LOG + " has a quorum"));
+                                                "only partition 0 of "
+                                                        + METADATA_TOPIC
+                                                        + " has a quorum"));
             }
             response.topics().add(result);
         }
         return response;
     }
 
-    private static DescribeQuorumResponseData error(Refused why) {
+    private static DescribeQuorumResponseData error(KafkaAdminError error) {
         return new DescribeQuorumResponseData()
-                .setErrorCode(why.code())
-                .setErrorMessage(why.message());
+                .setErrorCode(error.code())
+                .setErrorMessage(error.message());
     }
 
     private static DescribeQuorumResponseData response(Description quorum, short version) {
         if (quorum.leader().isEmpty()) {
             return error(
-                    new Refused(
+                    new KafkaAdminError(
                             Errors.REQUEST_TIMED_OUT,
                             "cannot describe the metadata quorum: no leader responded; retry, or"
                                     + " run 'weir cluster quorum' for this node's view"));
@@ -109,14 +111,18 @@ public final class DescribeQuorumHandler implements Handler<DescribeQuorumReques
             var state = state(quorum, voter.nodeId(), version, nowMs);
             partition.currentVoters().add(state);
             if (version >= FIRST_WITH_NODES) {
-                state.setReplicaDirectoryId(Ids.kafka(voter.directoryId()));
+                state.setReplicaDirectoryId(KafkaUuids.toKafka(voter.directoryId()));
                 response.nodes().add(node(voter));
             }
         }
         quorum.observerIds()
                 .forEach(
                         nodeId -> partition.observers().add(state(quorum, nodeId, version, nowMs)));
-        response.topics().add(new TopicData().setTopicName(LOG).setPartitions(List.of(partition)));
+        response.topics()
+                .add(
+                        new TopicData()
+                                .setTopicName(METADATA_TOPIC)
+                                .setPartitions(List.of(partition)));
         return response;
     }
 

@@ -2,17 +2,17 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.Ids;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.kafka.NodeView;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.TopicKey;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicName;
 import dev.weir.metadata.record.PartitionState;
 
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
@@ -29,37 +29,37 @@ import java.util.TreeSet;
 
 /// Topics with their partitions, a page at a time, by name.
 public final class DescribeTopicPartitionsHandler
-        implements Handler<DescribeTopicPartitionsRequestData> {
+        implements KafkaApiHandler<DescribeTopicPartitionsRequestData> {
 
     /// As many as Kafka's brokers put into an answer.
-    private static final int PARTITIONS_MAX = 2_000;
+    private static final int MAX_PARTITIONS = 2_000;
 
-    private final NodeView node;
-    private final Access access;
+    private final KafkaClusterView node;
+    private final AccessControl access;
 
-    public DescribeTopicPartitionsHandler(NodeView node, Access access) {
+    public DescribeTopicPartitionsHandler(KafkaClusterView node, AccessControl access) {
         this.node = node;
         this.access = access;
     }
 
     @Override
-    public void handle(DescribeTopicPartitionsRequestData request, Call call) {
+    public void handle(DescribeTopicPartitionsRequestData request, KafkaCall call) {
         var image = node.image();
-        var answer = new DescribeTopicPartitionsResponseData();
-        int left = Math.clamp(request.responsePartitionLimit(), 1, PARTITIONS_MAX);
+        var response = new DescribeTopicPartitionsResponseData();
+        int remaining = Math.clamp(request.responsePartitionLimit(), 1, MAX_PARTITIONS);
         var cursor = request.cursor();
         var names = names(request, image, call);
         if (cursor != null
                 && (cursor.partitionIndex() < 0
                         || (!request.topics().isEmpty() && !names.contains(cursor.topicName())))) {
             for (var topic : request.topics()) {
-                answer.topics()
+                response.topics()
                         .add(
                                 new DescribeTopicPartitionsResponseTopic()
                                         .setName(topic.name())
                                         .setErrorCode(Errors.INVALID_REQUEST.code()));
             }
-            call.answer(answer);
+            call.respond(response);
             return;
         }
         for (var name : names) {
@@ -71,24 +71,24 @@ public final class DescribeTopicPartitionsHandler
                 }
                 from = order == 0 ? Math.min(cursor.partitionIndex(), count(image, name)) : 0;
             }
-            if (left == 0) {
-                answer.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
+            if (remaining == 0) {
+                response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
                 break;
             }
-            var topic = topic(image, name, from, left, call);
-            answer.topics().add(topic);
-            left -= topic.partitions().size();
+            var topic = topic(image, name, from, remaining, call);
+            response.topics().add(topic);
+            remaining -= topic.partitions().size();
             int next = from + topic.partitions().size();
-            if (left == 0 && next < count(image, name)) {
-                answer.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(next));
+            if (remaining == 0 && next < count(image, name)) {
+                response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(next));
                 break;
             }
         }
-        call.answer(answer);
+        call.respond(response);
     }
 
     private SortedSet<String> names(
-            DescribeTopicPartitionsRequestData request, ClusterImage image, Call call) {
+            DescribeTopicPartitionsRequestData request, ClusterImage image, KafkaCall call) {
         var names = new TreeSet<String>();
         if (request.topics().isEmpty()) {
             image.topics().all().stream()
@@ -106,38 +106,38 @@ public final class DescribeTopicPartitionsHandler
     }
 
     private DescribeTopicPartitionsResponseTopic topic(
-            ClusterImage image, String name, int from, int most, Call call) {
-        var answer =
+            ClusterImage image, String name, int from, int limit, KafkaCall call) {
+        var response =
                 new DescribeTopicPartitionsResponseTopic()
                         .setName(name)
-                        .setIsInternal(TopicName.isInternal(name))
+                        .setIsInternal(TopicNameValidator.isInternal(name))
                         .setTopicAuthorizedOperations(
-                                Permissions.ofTopic(access, call.caller(), name));
+                                AuthorizedOperations.ofTopic(access, call.caller(), name));
         try {
             var topic =
-                    access.topic(
+                    access.resolveTopic(
                             image, new TopicKey.ByName(name), call.caller(), Operation.DESCRIBE);
-            answer.setTopicId(Ids.kafka(topic.topicId()));
-            int end = Math.min(topic.partitions().size(), from + most);
-            for (int number = from; number < end; number++) {
-                answer.partitions().add(partition(number, topic.partitions().get(number)));
+            response.setTopicId(KafkaUuids.toKafka(topic.topicId()));
+            int end = Math.min(topic.partitions().size(), from + limit);
+            for (int index = from; index < end; index++) {
+                response.partitions().add(partition(index, topic.partitions().get(index)));
             }
         } catch (ApiException e) {
-            answer.setErrorCode(KafkaErrors.of(e.error().reason()).code());
+            response.setErrorCode(KafkaErrors.of(e.error().reason()).code());
         }
-        return answer;
+        return response;
     }
 
-    private DescribeTopicPartitionsResponsePartition partition(int number, PartitionState state) {
+    private DescribeTopicPartitionsResponsePartition partition(int index, PartitionState state) {
         var view = node.partition(state);
         return new DescribeTopicPartitionsResponsePartition()
                 .setErrorCode(view.error().code())
-                .setPartitionIndex(number)
+                .setPartitionIndex(index)
                 .setLeaderId(view.leader())
                 .setLeaderEpoch(view.leaderEpoch())
                 .setReplicaNodes(view.replicas())
                 .setIsrNodes(view.isr())
-                .setEligibleLeaderReplicas(node.shown(state.elr()))
+                .setEligibleLeaderReplicas(node.advertisedId(state.elr()))
                 .setLastKnownElr(List.of())
                 .setOfflineReplicas(view.offline());
     }

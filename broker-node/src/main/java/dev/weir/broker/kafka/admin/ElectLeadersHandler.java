@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ClusterAdmin;
+import dev.weir.broker.admin.ClusterAdminService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.NodeView;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.TopicKey;
@@ -29,32 +29,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Has leaders elected anew.
-public final class ElectLeadersHandler implements Handler<ElectLeadersRequestData> {
+public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRequestData> {
 
-    private final ClusterAdmin cluster;
-    private final NodeView node;
-    private final Access access;
+    private final ClusterAdminService cluster;
+    private final KafkaClusterView node;
+    private final AccessControl access;
 
-    public ElectLeadersHandler(ClusterAdmin cluster, NodeView node, Access access) {
+    public ElectLeadersHandler(
+            ClusterAdminService cluster, KafkaClusterView node, AccessControl access) {
         this.access = access;
         this.cluster = cluster;
         this.node = node;
     }
 
     @Override
-    public void handle(ElectLeadersRequestData request, Call call) {
-        new Parts<ElectLeadersRequestData, ElectLeadersResponseData>(
+    public void handle(ElectLeadersRequestData request, KafkaCall call) {
+        new AdminBatch<ElectLeadersRequestData, ElectLeadersResponseData>(
                         all -> elect(all, call),
-                        (all, why) ->
+                        (all, error) ->
                                 new ElectLeadersResponseData()
                                         // The oldest version says it of each partition only.
-                                        .setErrorCode(call.version() == 0 ? 0 : why.code())
-                                        .setReplicaElectionResults(refused(all, why)))
-                .answer(call, List.of(request), List::getFirst);
+                                        .setErrorCode(call.version() == 0 ? 0 : error.code())
+                                        .setReplicaElectionResults(errorResults(all, error)))
+                .executeAndRespond(call, List.of(request), List::getFirst);
     }
 
     private CompletionStage<ElectLeadersResponseData> elect(
-            ElectLeadersRequestData request, Call call) {
+            ElectLeadersRequestData request, KafkaCall call) {
         if (request.electionType() != 0 && request.electionType() != 1) {
             throw new ApiException(
                     ApiError.badField(
@@ -62,14 +63,14 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
                             "must be 0 (preferred) or 1 (unclean), not " + request.electionType()));
         }
         var kind = request.electionType() == 0 ? ElectionKind.PREFERRED : ElectionKind.UNCLEAN;
-        var wanted = existingPartitions(request);
-        if (request.topicPartitions() != null && wanted.isEmpty()) {
+        var partitions = existingPartitions(request);
+        if (request.topicPartitions() != null && partitions.isEmpty()) {
             // Only a null list selects all partitions, as an empty one does for the service.
             access.requireCluster(call.caller(), Operation.ALTER);
-            return CompletableFuture.completedStage(answer(request, kind, new TreeSet<>()));
+            return CompletableFuture.completedStage(response(request, kind, new TreeSet<>()));
         }
-        return cluster.electLeaders(wanted, kind, Parts.caller(call, request.timeoutMs()))
-                .thenApply(done -> answer(request, kind, done.result().changed()));
+        return cluster.electLeaders(partitions, kind, AdminBatch.caller(call, request.timeoutMs()))
+                .thenApply(done -> response(request, kind, done.result().changed()));
     }
 
     /// An unknown partition gets its own error and does not prevent the other elections.
@@ -94,7 +95,7 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
         return partitions;
     }
 
-    private ElectLeadersResponseData answer(
+    private ElectLeadersResponseData response(
             ElectLeadersRequestData request,
             ElectionKind kind,
             SortedSet<TopicIdPartition> changed) {
@@ -113,11 +114,11 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
             }
             return response;
         }
-        for (var asked : request.topicPartitions()) {
-            var result = new ReplicaElectionResult().setTopic(asked.topic());
-            for (int number : asked.partitions()) {
+        for (var requested : request.topicPartitions()) {
+            var result = new ReplicaElectionResult().setTopic(requested.topic());
+            for (int number : requested.partitions()) {
                 var error =
-                        topics.topic(asked.topic())
+                        topics.topic(requested.topic())
                                 .map(topic -> outcome(topic, number, kind, changed))
                                 .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
                 result.partitionResult().add(result(number, error));
@@ -154,8 +155,8 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
                 .setErrorMessage(error == Errors.NONE ? null : error.message());
     }
 
-    private static List<ReplicaElectionResult> refused(
-            ElectLeadersRequestData request, Refused why) {
+    private static List<ReplicaElectionResult> errorResults(
+            ElectLeadersRequestData request, KafkaAdminError error) {
         if (request.topicPartitions() == null) {
             return List.of();
         }
@@ -172,9 +173,10 @@ public final class ElectLeadersHandler implements Handler<ElectLeadersRequestDat
                                                                                 .setPartitionId(
                                                                                         number)
                                                                                 .setErrorCode(
-                                                                                        why.code())
+                                                                                        error
+                                                                                                .code())
                                                                                 .setErrorMessage(
-                                                                                        why
+                                                                                        error
                                                                                                 .message()))
                                                         .toList()))
                 .toList();

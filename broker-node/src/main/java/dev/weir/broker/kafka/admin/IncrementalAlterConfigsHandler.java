@@ -3,10 +3,10 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.admin.ConfigChanges.Change;
-import dev.weir.broker.kafka.admin.ConfigChanges.Operation;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.admin.KafkaConfigAlterer.Change;
+import dev.weir.broker.kafka.admin.KafkaConfigAlterer.Operation;
 
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
@@ -17,37 +17,40 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /// Changes some keys of a configuration, all of them or none.
-final class IncrementalAlterConfigsHandler implements Handler<IncrementalAlterConfigsRequestData> {
+final class IncrementalAlterConfigsHandler
+        implements KafkaApiHandler<IncrementalAlterConfigsRequestData> {
 
-    private final ConfigChanges changes;
+    private final KafkaConfigAlterer alterer;
 
-    IncrementalAlterConfigsHandler(ConfigChanges changes) {
-        this.changes = changes;
+    IncrementalAlterConfigsHandler(KafkaConfigAlterer alterer) {
+        this.alterer = alterer;
     }
 
     @Override
-    public void handle(IncrementalAlterConfigsRequestData request, Call call) {
-        new Parts<AlterConfigsResource, AlterConfigsResourceResponse>(
+    public void handle(IncrementalAlterConfigsRequestData request, KafkaCall call) {
+        new AdminBatch<AlterConfigsResource, AlterConfigsResourceResponse>(
                         resource -> alter(resource, request, call),
-                        (resource, why) ->
+                        (resource, error) ->
                                 response(resource)
-                                        .setErrorCode(why.code())
-                                        .setErrorMessage(why.message()))
-                .answer(
+                                        .setErrorCode(error.code())
+                                        .setErrorMessage(error.message()))
+                .executeAndRespond(
                         call,
                         request.resources(),
                         results -> new IncrementalAlterConfigsResponseData().setResponses(results));
     }
 
     private CompletionStage<AlterConfigsResourceResponse> alter(
-            AlterConfigsResource resource, IncrementalAlterConfigsRequestData request, Call call) {
+            AlterConfigsResource resource,
+            IncrementalAlterConfigsRequestData request,
+            KafkaCall call) {
         if (request.resources().findAll(resource.resourceType(), resource.resourceName()).size()
                 > 1) {
             throw new ApiException(
                     ApiError.badField("resources", "must not contain a resource more than once"));
         }
-        var target = new ConfigTarget(resource.resourceType(), resource.resourceName());
-        return changes.alter(target, changes(resource), request.validateOnly(), call.caller())
+        var target = new KafkaConfigResource(resource.resourceType(), resource.resourceName());
+        return alterer.alter(target, changes(resource), request.validateOnly(), call.caller())
                 .thenApply(_ -> response(resource));
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.NodeView;
-import dev.weir.broker.kafka.NodeView.Broker;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaClusterView.Broker;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.metadata.image.TopicImage;
 
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
@@ -18,58 +18,59 @@ import java.util.stream.Stream;
 
 /// Lists topics, brokers, and the groups that have a configuration of their own (KIP-1142). There
 /// are no logger or client metrics resources.
-public final class ListConfigResourcesHandler implements Handler<ListConfigResourcesRequestData> {
+public final class ListConfigResourcesHandler
+        implements KafkaApiHandler<ListConfigResourcesRequestData> {
 
     private static final byte LOGGER = 8;
     private static final byte CLIENT_METRICS = 16;
 
-    private static final List<Byte> KNOWN =
+    private static final List<Byte> KNOWN_TYPES =
             List.of(
-                    ConfigTarget.TOPIC,
-                    ConfigTarget.BROKER,
+                    KafkaConfigResource.TOPIC,
+                    KafkaConfigResource.BROKER,
                     LOGGER,
                     CLIENT_METRICS,
-                    ConfigTarget.GROUP);
+                    KafkaConfigResource.GROUP);
 
-    private final NodeView node;
-    private final Access access;
+    private final KafkaClusterView node;
+    private final AccessControl access;
 
-    public ListConfigResourcesHandler(NodeView node, Access access) {
+    public ListConfigResourcesHandler(KafkaClusterView node, AccessControl access) {
         this.node = node;
         this.access = access;
     }
 
     @Override
-    public void handle(ListConfigResourcesRequestData request, Call call) {
+    public void handle(ListConfigResourcesRequestData request, KafkaCall call) {
         var response = new ListConfigResourcesResponseData();
-        var asked = request.resourceTypes();
+        var requested = request.resourceTypes();
         // The first version knows of clients' metrics alone.
         if (call.version() == 0) {
-            call.answer(response);
+            call.respond(response);
             return;
         }
-        if (!KNOWN.containsAll(asked)) {
-            call.answer(response.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+        if (!KNOWN_TYPES.containsAll(requested)) {
+            call.respond(response.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
             return;
         }
-        if (asked.isEmpty() || asked.contains(ConfigTarget.TOPIC)) {
+        if (requested.isEmpty() || requested.contains(KafkaConfigResource.TOPIC)) {
             var names =
                     node.image().topics().all().stream()
                             .map(TopicImage::name)
                             .filter(name -> access.mayDescribeTopic(call.caller(), name));
-            add(response, ConfigTarget.TOPIC, names);
+            add(response, KafkaConfigResource.TOPIC, names);
         }
-        if (asked.isEmpty() || asked.contains(ConfigTarget.BROKER)) {
+        if (requested.isEmpty() || requested.contains(KafkaConfigResource.BROKER)) {
             var ids = node.brokers().stream().map(Broker::id).map(String::valueOf);
-            add(response, ConfigTarget.BROKER, ids);
+            add(response, KafkaConfigResource.BROKER, ids);
         }
-        if (asked.isEmpty() || asked.contains(ConfigTarget.GROUP)) {
+        if (requested.isEmpty() || requested.contains(KafkaConfigResource.GROUP)) {
             var names =
                     node.image().configs().groups().stream()
                             .filter(name -> access.mayDescribeGroup(call.caller(), name));
-            add(response, ConfigTarget.GROUP, names);
+            add(response, KafkaConfigResource.GROUP, names);
         }
-        call.answer(response);
+        call.respond(response);
     }
 
     private static void add(

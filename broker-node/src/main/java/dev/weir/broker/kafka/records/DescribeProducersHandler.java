@@ -3,8 +3,8 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -24,7 +24,8 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /// Who writes into partitions that this node leads.
-public final class DescribeProducersHandler implements Handler<DescribeProducersRequestData> {
+public final class DescribeProducersHandler
+        implements KafkaApiHandler<DescribeProducersRequestData> {
 
     private final PartitionRouter router;
 
@@ -33,39 +34,40 @@ public final class DescribeProducersHandler implements Handler<DescribeProducers
     }
 
     @Override
-    public void handle(DescribeProducersRequestData request, Call call) {
+    public void handle(DescribeProducersRequestData request, KafkaCall call) {
         var response = new DescribeProducersResponseData();
-        var open = new ArrayList<CompletableFuture<?>>();
+        var pending = new ArrayList<CompletableFuture<?>>();
         for (var topic : request.topics()) {
-            var told = new TopicResponse().setName(topic.name());
-            response.topics().add(told);
+            var topicResponse = new TopicResponse().setName(topic.name());
+            response.topics().add(topicResponse);
             for (int partition : topic.partitionIndexes()) {
                 if (!call.tryReserve(0)) {
                     return;
                 }
-                var place = new PartitionResponse().setPartitionIndex(partition);
-                told.partitions().add(place);
-                open.add(answer(topic.name(), place, call).thenRun(() -> reserve(place, call)));
+                var result = new PartitionResponse().setPartitionIndex(partition);
+                topicResponse.partitions().add(result);
+                pending.add(
+                        describe(topic.name(), result, call).thenRun(() -> reserve(result, call)));
             }
         }
         var _ =
-                CompletableFuture.allOf(open.toArray(CompletableFuture[]::new))
-                        .thenRun(() -> call.answer(response));
+                CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
+                        .thenRun(() -> call.respond(response));
     }
 
-    private static void reserve(PartitionResponse place, Call call) {
-        if (!call.tryReserve(place)) {
-            place.setActiveProducers(List.of());
+    private static void reserve(PartitionResponse result, KafkaCall call) {
+        if (!call.tryReserve(result)) {
+            result.setActiveProducers(List.of());
         }
     }
 
-    private CompletableFuture<?> answer(String name, PartitionResponse place, Call call) {
+    private CompletableFuture<?> describe(String name, PartitionResponse result, KafkaCall call) {
         try {
             var topic = router.topic(new TopicKey.ByName(name), call.caller(), Operation.READ);
-            int partition = PartitionRouter.partition(topic, place.partitionIndex());
+            int partition = PartitionRouter.partition(topic, result.partitionIndex());
             var replica = router.replica(topic, partition, OptionalInt.empty());
-            if (!replica.leads()) {
-                place.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+            if (!replica.isLeader()) {
+                result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
                 return CompletableFuture.completedFuture(null);
             }
             return replica.producers()
@@ -73,10 +75,10 @@ public final class DescribeProducersHandler implements Handler<DescribeProducers
                             (producers, failure) -> {
                                 if (failure == null) {
                                     producers.forEach(
-                                            each -> place.activeProducers().add(state(each)));
+                                            each -> result.activeProducers().add(state(each)));
                                 } else {
                                     // Clients ask again.
-                                    place.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+                                    result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
                                 }
                                 return null;
                             });
@@ -86,7 +88,7 @@ public final class DescribeProducersHandler implements Handler<DescribeProducers
                     e.error().reason() == ErrorReason.INVALID_TOPIC_NAME
                             ? Errors.INVALID_TOPIC_EXCEPTION
                             : KafkaErrors.ofLookup(e.error());
-            place.setErrorCode(error.code()).setErrorMessage(e.error().message());
+            result.setErrorCode(error.code()).setErrorMessage(e.error().message());
             return CompletableFuture.completedFuture(null);
         }
     }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.kafka.records.FetchPoll.Stage;
-import dev.weir.broker.kafka.records.Reading.Name;
+import dev.weir.broker.kafka.records.InFlightFetch.Stage;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.log.LogSlice;
+import dev.weir.mailbox.SerialExecutor;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.FetchOutcome;
-import dev.weir.turns.SerialTurns;
-import dev.weir.turns.StreamTimers;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -27,49 +26,49 @@ import java.util.SequencedCollection;
 /// A fetch is answered once there is as much as the client wants, or a partition has all that it
 /// may give, or something is to be said, or the client's time is up.
 ///
-/// **Threading:** all state is touched in [SerialTurns] only; whoever brings an event runs it.
+/// **Threading:** all state is touched in [SerialExecutor] only; whoever brings an event runs it.
 final class FetchSession {
 
     /// How long a client is to leave a busy node alone.
-    private static final int BUSY_MS = 100;
+    private static final int THROTTLE_MS = 100;
 
     /// The longest wait for memory before an empty response; below the request timeout of clients.
     private static final long MEMORY_WAIT_MS = 15_000;
 
     /// What all sessions of a node have.
-    record Context(FetchSources sources, StreamTimers timers, RequestMeters meters) {}
+    record Context(FetchReplicaResolver sources, StreamTimer timers, RequestMeters meters) {}
 
     private final Context context;
     private final Runnable onEmpty;
-    private final SerialTurns turns = new SerialTurns(Runnable::run);
-    private final Map<Name, Reading> partitions = new LinkedHashMap<>();
+    private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
+    private final Map<CachedPartition.Key, CachedPartition> partitions = new LinkedHashMap<>();
 
     /// To be looked at by the next fetch, in this order: those that have given records come last.
     /// The others wait for news, or are being looked at.
-    private final LinkedHashSet<Reading> ready = new LinkedHashSet<>();
+    private final LinkedHashSet<CachedPartition> ready = new LinkedHashSet<>();
 
-    private boolean isKept;
+    private boolean isCached;
     private volatile int partitionCount;
-    private @Nullable FetchPoll poll;
+    private @Nullable InFlightFetch current;
 
-    /// @param isKept whether it outlives its first fetch
+    /// @param isCached whether it outlives its first fetch
     /// @param onEmpty run when a fetch leaves the session without partitions
-    FetchSession(Context context, boolean isKept, Runnable onEmpty) {
+    FetchSession(Context context, boolean isCached, Runnable onEmpty) {
         this.onEmpty = onEmpty;
         this.context = context;
-        this.isKept = isKept;
+        this.isCached = isCached;
     }
 
     /// Answers a fetch, after it has taken what that changes.
-    void poll(FetchPoll next) {
-        turns.run(
+    void handle(InFlightFetch next) {
+        serialExecutor.run(
                 () -> {
-                    if (poll != null) {
+                    if (current != null) {
                         // Its client has gone elsewhere.
-                        answer(poll);
+                        respond(current);
                     }
-                    poll = next;
-                    change(next.request());
+                    current = next;
+                    update(next.request());
                     partitionCount = partitions.size();
                     if (partitions.isEmpty()) {
                         // As in Kafka, a session ends when its last partition is removed.
@@ -81,7 +80,7 @@ final class FetchSession {
                     }
                     readNext(next, ready);
                 });
-        next.call().onStopping(() -> turns.run(() -> answer(next)));
+        next.call().onStopping(() -> serialExecutor.run(() -> respond(next)));
     }
 
     /// The number of partitions after the last fetch began. Thread-safe.
@@ -90,223 +89,236 @@ final class FetchSession {
     }
 
     /// Forgets all of it, after a fetch that is under way.
-    void end() {
-        turns.run(
+    void close() {
+        serialExecutor.run(
                 () -> {
-                    isKept = false;
-                    if (poll == null) {
-                        forgetAll();
+                    isCached = false;
+                    if (current == null) {
+                        clear();
                     }
                 });
     }
 
-    private void change(FetchRequestData request) {
+    private void update(FetchRequestData request) {
         for (var topic : request.forgottenTopicsData()) {
             for (int partition : topic.partitions()) {
-                var gone = partitions.remove(new Name(topic.topic(), topic.topicId(), partition));
-                if (gone != null) {
-                    gone.cancel();
-                    ready.remove(gone);
+                var removed =
+                        partitions.remove(
+                                new CachedPartition.Key(topic.topic(), topic.topicId(), partition));
+                if (removed != null) {
+                    removed.cancel();
+                    ready.remove(removed);
                 }
             }
         }
         for (var topic : request.topics()) {
-            for (var asked : topic.partitions()) {
-                var name = new Name(topic.topic(), topic.topicId(), asked.partition());
-                var reading = partitions.computeIfAbsent(name, Reading::new);
-                reading.move(asked);
-                ready.add(reading);
+            for (var requested : topic.partitions()) {
+                var name =
+                        new CachedPartition.Key(
+                                topic.topic(), topic.topicId(), requested.partition());
+                var cached = partitions.computeIfAbsent(name, CachedPartition::new);
+                cached.update(requested);
+                ready.add(cached);
             }
         }
     }
 
-    private void forgetAll() {
-        partitions.values().forEach(Reading::cancel);
+    private void clear() {
+        partitions.values().forEach(CachedPartition::cancel);
         partitions.clear();
         ready.clear();
     }
 
     /// Reads one partition after the other, so that each gets what those before it left.
-    private void readNext(FetchPoll now, SequencedCollection<Reading> wanted) {
-        int leftBytes = now.leftBytes();
-        while (!wanted.isEmpty() && leftBytes > 0) {
-            var reading = wanted.removeFirst();
-            now.touch(reading);
-            if (!context.sources.find(reading, now)) {
-                now.tell();
-            } else if (reading.isWorthReading()) {
-                int fetch = reading.nextFetch();
-                reading.read(
-                        leftBytes,
-                        outcome -> turns.run(() -> took(now, wanted, reading, fetch, outcome)));
+    private void readNext(InFlightFetch inFlight, SequencedCollection<CachedPartition> queue) {
+        int remainingBytes = inFlight.remainingBytes();
+        while (!queue.isEmpty() && remainingBytes > 0) {
+            var cached = queue.removeFirst();
+            inFlight.touch(cached);
+            if (!context.sources.resolve(cached, inFlight)) {
+                inFlight.requireResponse();
+            } else if (cached.refreshAndCheckForData()) {
+                int fetchId = cached.nextFetchId();
+                cached.read(
+                        remainingBytes,
+                        outcome ->
+                                serialExecutor.run(
+                                        () -> onRead(inFlight, queue, cached, fetchId, outcome)));
                 return;
             }
         }
-        if (now.isFull() && now.stage() == Stage.READING) {
-            describeUnread(now, wanted);
+        if (inFlight.isFull() && inFlight.stage() == Stage.READING) {
+            describeUnread(inFlight, queue);
         }
-        if (now.stage() == Stage.READING_AGAIN
-                || now.isEnough()
-                || now.request().maxWaitMs() <= 0
+        if (inFlight.stage() == Stage.READING_AGAIN
+                || inFlight.isSatisfied()
+                || inFlight.request().maxWaitMs() <= 0
                 || partitions.isEmpty()) {
-            answer(now);
+            respond(inFlight);
         } else {
-            await(now);
+            await(inFlight);
         }
     }
 
     /// A full response lists every partition. Those for which no bytes are left still report their
     /// offsets or their error, and are read first by the next fetch.
-    private void describeUnread(FetchPoll now, SequencedCollection<Reading> unread) {
-        for (var reading : unread) {
-            if (context.sources.find(reading, now)) {
-                var _ = reading.isWorthReading();
+    private void describeUnread(
+            InFlightFetch inFlight, SequencedCollection<CachedPartition> unread) {
+        for (var cached : unread) {
+            if (context.sources.resolve(cached, inFlight)) {
+                var _ = cached.refreshAndCheckForData();
             } else {
-                now.tell();
+                inFlight.requireResponse();
             }
         }
     }
 
-    private void took(
-            FetchPoll now,
-            SequencedCollection<Reading> wanted,
-            Reading reading,
-            int fetch,
+    private void onRead(
+            InFlightFetch inFlight,
+            SequencedCollection<CachedPartition> queue,
+            CachedPartition cached,
+            int fetchId,
             FetchOutcome outcome) {
-        if (!now.equals(poll) || !reading.isCurrent(fetch)) {
+        if (!inFlight.equals(current) || !cached.isCurrent(fetchId)) {
             release(outcome);
             return;
         }
         if (outcome instanceof FetchOutcome.Data data) {
-            reading.bounds(data.highWatermark(), data.logStartOffset());
-            if (!now.tryHold(reading, data.slice())) {
-                wanted.addFirst(reading);
-                awaitMemory(now, wanted, data.slice());
+            cached.setBounds(data.highWatermark(), data.logStartOffset());
+            if (!inFlight.tryHold(cached, data.slice())) {
+                queue.addFirst(cached);
+                awaitMemory(inFlight, queue, data.slice());
                 return;
             }
         } else {
-            refuse(now, reading, outcome);
+            reject(inFlight, cached, outcome);
         }
-        readNext(now, wanted);
+        readNext(inFlight, queue);
     }
 
     /// Discards a slice for which there is no memory. A fetch that has other records is answered;
     /// one that has none reads again when memory is free.
-    private void awaitMemory(FetchPoll now, SequencedCollection<Reading> wanted, LogSlice slice) {
+    private void awaitMemory(
+            InFlightFetch inFlight, SequencedCollection<CachedPartition> queue, LogSlice slice) {
         int memoryBytes = slice.memoryBytes();
         slice.release();
-        if (now.holdsRecords()) {
-            answer(now);
+        if (inFlight.holdsRecords()) {
+            respond(inFlight);
             return;
         }
-        now.timer(context.timers.after(MEMORY_WAIT_MS, () -> turns.run(() -> answer(now))));
-        now.awaitMemory(memoryBytes, () -> turns.run(() -> resume(now, wanted)));
+        inFlight.setTimer(
+                context.timers.schedule(
+                        MEMORY_WAIT_MS, () -> serialExecutor.run(() -> respond(inFlight))));
+        inFlight.awaitMemory(memoryBytes, () -> serialExecutor.run(() -> resume(inFlight, queue)));
     }
 
-    private void resume(FetchPoll now, SequencedCollection<Reading> wanted) {
-        if (now.equals(poll)) {
-            now.enter(now.stage());
-            readNext(now, wanted);
+    private void resume(InFlightFetch inFlight, SequencedCollection<CachedPartition> queue) {
+        if (inFlight.equals(current)) {
+            inFlight.transitionTo(inFlight.stage());
+            readNext(inFlight, queue);
         }
     }
 
-    private void await(FetchPoll now) {
-        now.enter(Stage.WAITING);
-        now.timer(
-                context.timers.after(
-                        now.request().maxWaitMs(), () -> turns.run(() -> readAgain(now))));
-        now.releaseRecords();
-        List.copyOf(now.touched()).forEach(this::await);
+    private void await(InFlightFetch inFlight) {
+        inFlight.transitionTo(Stage.WAITING);
+        inFlight.setTimer(
+                context.timers.schedule(
+                        inFlight.request().maxWaitMs(),
+                        () -> serialExecutor.run(() -> readAgain(inFlight))));
+        inFlight.releaseRecords();
+        List.copyOf(inFlight.touched()).forEach(this::await);
     }
 
     /// It waits at its replica, whether or not a fetch does.
-    private void await(Reading reading) {
-        int fetch = reading.nextFetch();
-        reading.await(outcome -> turns.run(() -> woke(reading, fetch, outcome)));
+    private void await(CachedPartition cached) {
+        int fetchId = cached.nextFetchId();
+        cached.await(
+                outcome -> serialExecutor.run(() -> onDataAvailable(cached, fetchId, outcome)));
     }
 
-    private void woke(Reading reading, int fetch, FetchOutcome outcome) {
-        if (!reading.isCurrent(fetch)) {
+    private void onDataAvailable(CachedPartition cached, int fetchId, FetchOutcome outcome) {
+        if (!cached.isCurrent(fetchId)) {
             release(outcome);
             return;
         }
-        reading.woken();
-        var now = poll;
-        if (now == null || now.stage() != Stage.WAITING) {
+        cached.clearPending();
+        var inFlight = current;
+        if (inFlight == null || inFlight.stage() != Stage.WAITING) {
             release(outcome);
-            ready.add(reading);
+            ready.add(cached);
             return;
         }
-        now.touch(reading);
+        inFlight.touch(cached);
         if (outcome instanceof FetchOutcome.Data data) {
-            reading.bounds(data.highWatermark(), data.logStartOffset());
-            boolean isEnough = reading.isFresh() && data.slice().sizeBytes() >= now.bytesMin();
-            if (!isEnough || !now.tryHold(reading, data.slice())) {
-                reading.see(data.slice());
+            cached.setBounds(data.highWatermark(), data.logStartOffset());
+            boolean isSatisfied =
+                    cached.isFresh() && data.slice().sizeBytes() >= inFlight.minBytes();
+            if (!isSatisfied || !inFlight.tryHold(cached, data.slice())) {
+                cached.observe(data.slice());
             }
         } else {
-            refuse(now, reading, outcome);
+            reject(inFlight, cached, outcome);
         }
-        if (now.isEnough()) {
-            readAgain(now);
+        if (inFlight.isSatisfied()) {
+            readAgain(inFlight);
         } else {
-            await(reading);
+            await(cached);
         }
     }
 
     /// Reads what was only looked at, and answers.
-    private void readAgain(FetchPoll now) {
-        if (!now.equals(poll) || now.stage() != Stage.WAITING) {
+    private void readAgain(InFlightFetch inFlight) {
+        if (!inFlight.equals(current) || inFlight.stage() != Stage.WAITING) {
             return;
         }
-        now.enter(Stage.READING_AGAIN);
-        var stale = new ArrayDeque<Reading>();
-        for (var reading : now.touched()) {
-            if (reading.isStale()) {
-                reading.cancel();
-                stale.add(reading);
+        inFlight.transitionTo(Stage.READING_AGAIN);
+        var stale = new ArrayDeque<CachedPartition>();
+        for (var cached : inFlight.touched()) {
+            if (cached.isStale()) {
+                cached.cancel();
+                stale.add(cached);
             }
         }
-        readNext(now, stale);
+        readNext(inFlight, stale);
     }
 
-    private void refuse(FetchPoll now, Reading reading, FetchOutcome outcome) {
+    private void reject(InFlightFetch inFlight, CachedPartition cached, FetchOutcome outcome) {
         if (outcome instanceof FetchOutcome.Overloaded) {
-            now.response().setThrottleTimeMs(BUSY_MS);
+            inFlight.response().setThrottleTimeMs(THROTTLE_MS);
         }
-        var error = FetchErrors.of(outcome, now.call().version());
+        var error = FetchErrorMapper.of(outcome, inFlight.call().version());
         if (error != Errors.NONE) {
-            reading.bounds(-1, -1);
-            reading.place().setErrorCode(error.code()).setAbortedTransactions(null);
+            cached.setBounds(-1, -1);
+            cached.responseData().setErrorCode(error.code()).setAbortedTransactions(null);
         }
-        now.tell();
+        inFlight.requireResponse();
     }
 
-    private void answer(FetchPoll now) {
-        if (!now.equals(poll)) {
+    private void respond(InFlightFetch inFlight) {
+        if (!inFlight.equals(current)) {
             return;
         }
-        poll = null;
-        now.enter(Stage.ANSWERED);
-        now.answer();
-        context.meters.fetched(now.sentBytes());
-        if (!isKept) {
-            forgetAll();
+        current = null;
+        inFlight.transitionTo(Stage.COMPLETED);
+        inFlight.respond();
+        context.meters.fetched(inFlight.sentBytes());
+        if (!isCached) {
+            clear();
             return;
         }
-        for (var reading : now.touched()) {
-            boolean isInPlace =
-                    ready.contains(reading) || (reading.isWaiting() && reading.isFresh());
-            if (!isInPlace) {
-                reading.cancel();
-                if (reading.isAtEnd()) {
-                    await(reading);
+        for (var cached : inFlight.touched()) {
+            boolean isQueuedOrParked =
+                    ready.contains(cached) || (cached.isWaiting() && cached.isFresh());
+            if (!isQueuedOrParked) {
+                cached.cancel();
+                if (cached.isAtEnd()) {
+                    await(cached);
                 } else {
                     // Behind those that have given nothing yet.
-                    ready.add(reading);
+                    ready.add(cached);
                 }
             }
-            reading.end();
+            cached.finishResponse();
         }
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetQuery;
 
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -21,12 +21,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /// Where partitions begin and end, and where they were at a time.
-public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData> {
+public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequestData> {
 
     private static final int LATEST = -1;
     private static final int EARLIEST = -2;
-    private static final int NEWEST = -3;
-    private static final int EARLIEST_HERE = -4;
+    private static final int MAX_TIMESTAMP = -3;
+    private static final int EARLIEST_LOCAL = -4;
 
     /// The first version that is told of epochs.
     private static final int EPOCH_VERSION = 4;
@@ -43,9 +43,9 @@ public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData>
     }
 
     @Override
-    public void handle(ListOffsetsRequestData request, Call call) {
+    public void handle(ListOffsetsRequestData request, KafkaCall call) {
         var response = new ListOffsetsResponseData();
-        var questions = new OffsetQuestions(router, call, response);
+        var lookups = new OffsetLookupBatch(router, call, response);
         for (var topic : byTopic(request).entrySet()) {
             var result = new ListOffsetsTopicResponse().setName(topic.getKey());
             response.topics().add(result);
@@ -58,13 +58,13 @@ public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData>
                 result.partitions()
                         .add(
                                 error == Errors.NONE
-                                        ? ask(topic.getKey(), partition, questions, call.version())
+                                        ? lookUp(topic.getKey(), partition, lookups, call.version())
                                         : new ListOffsetsPartitionResponse()
                                                 .setPartitionIndex(partition.partitionIndex())
                                                 .setErrorCode(error.code()));
             }
         }
-        questions.end();
+        lookups.countDown();
     }
 
     /// Groups the entries by topic and partition, because a partition may be named only once.
@@ -90,52 +90,56 @@ public final class ListOffsetsHandler implements Handler<ListOffsetsRequestData>
     }
 
     /// @return filled once there is an answer
-    private static ListOffsetsPartitionResponse ask(
-            String topic, ListOffsetsPartition asked, OffsetQuestions questions, short version) {
-        var place = new ListOffsetsPartitionResponse().setPartitionIndex(asked.partitionIndex());
-        var question = question(asked.timestamp());
+    private static ListOffsetsPartitionResponse lookUp(
+            String topic,
+            ListOffsetsPartition requested,
+            OffsetLookupBatch lookups,
+            short version) {
+        var result =
+                new ListOffsetsPartitionResponse().setPartitionIndex(requested.partitionIndex());
+        var query = query(requested.timestamp());
         // Even without an offset to report, the partition must exist and be led by this node.
-        questions.ask(
+        lookups.lookUp(
                 topic,
-                asked.partitionIndex(),
-                asked.currentLeaderEpoch(),
-                question.orElseGet(OffsetQuestion.Earliest::new),
+                requested.partitionIndex(),
+                requested.currentLeaderEpoch(),
+                query.orElseGet(OffsetQuery.Earliest::new),
                 (error, outcome) -> {
-                    place.setErrorCode(error.code());
-                    question.ifPresent(each -> fill(place, each, outcome, version));
+                    result.setErrorCode(error.code());
+                    query.ifPresent(each -> fill(result, each, outcome, version));
                 });
-        return place;
+        return result;
     }
 
     /// What is asked for; empty for the bounds of tiers, which there are none of.
-    private static Optional<OffsetQuestion> question(long timestamp) {
+    private static Optional<OffsetQuery> query(long timestamp) {
         if (timestamp >= 0) {
-            return Optional.of(new OffsetQuestion.AtTimestamp(timestamp));
+            return Optional.of(new OffsetQuery.ForTimestamp(timestamp));
         }
         return switch ((int) Math.max(timestamp, Integer.MIN_VALUE)) {
-            case LATEST -> Optional.of(new OffsetQuestion.Latest());
-            case EARLIEST, EARLIEST_HERE -> Optional.of(new OffsetQuestion.Earliest());
-            case NEWEST -> Optional.of(new OffsetQuestion.Newest());
+            case LATEST -> Optional.of(new OffsetQuery.Latest());
+            case EARLIEST, EARLIEST_LOCAL -> Optional.of(new OffsetQuery.Earliest());
+            case MAX_TIMESTAMP -> Optional.of(new OffsetQuery.MaxTimestamp());
             default -> Optional.empty();
         };
     }
 
     private static void fill(
-            ListOffsetsPartitionResponse place,
-            OffsetQuestion question,
+            ListOffsetsPartitionResponse result,
+            OffsetQuery query,
             ListOffsetsOutcome outcome,
             short version) {
         if (!(outcome instanceof ListOffsetsOutcome.Found found)) {
             return;
         }
         boolean isByTime =
-                question instanceof OffsetQuestion.AtTimestamp
-                        || question instanceof OffsetQuestion.Newest;
+                query instanceof OffsetQuery.ForTimestamp
+                        || query instanceof OffsetQuery.MaxTimestamp;
         if (isByTime && found.timestampMs().isEmpty()) {
             // No such record: clients expect no offset at all, not the end.
             return;
         }
-        place.setOffset(found.offset())
+        result.setOffset(found.offset())
                 .setLeaderEpoch(version < EPOCH_VERSION ? -1 : found.leaderEpoch())
                 .setTimestamp(found.timestampMs().orElse(-1));
     }

@@ -2,18 +2,18 @@
 package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.Ids;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.kafka.NodeView;
-import dev.weir.broker.kafka.admin.Permissions;
-import dev.weir.broker.security.Access;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.kafka.admin.AuthorizedOperations;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.TopicKey;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.name.TopicName;
 import dev.weir.metadata.record.PartitionState;
 
 import org.apache.kafka.common.Uuid;
@@ -26,28 +26,31 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.protocol.Errors;
 
 /// Who serves which partition.
-public final class MetadataHandler implements Handler<MetadataRequestData> {
+public final class MetadataHandler implements KafkaApiHandler<MetadataRequestData> {
 
     /// The first version whose answers may leave out the name of a topic that is not known.
     private static final int NO_NAME_VERSION = 12;
 
-    private final NodeView node;
-    private final Access access;
-    private final MissingTopics missing;
-    private final LeaderWait leaders;
+    private final KafkaClusterView node;
+    private final AccessControl access;
+    private final AutoTopicCreator topicCreator;
+    private final LeaderElectionWaiter electionWaiter;
 
-    /// @param missing makes topics that are asked for
-    /// @param leaders lets questions wait for new ones
+    /// @param topicCreator makes topics that are asked for
+    /// @param electionWaiter lets questions wait for new ones
     public MetadataHandler(
-            NodeView node, Access access, MissingTopics missing, LeaderWait leaders) {
-        this.leaders = leaders;
+            KafkaClusterView node,
+            AccessControl access,
+            AutoTopicCreator topicCreator,
+            LeaderElectionWaiter electionWaiter) {
+        this.electionWaiter = electionWaiter;
         this.node = node;
         this.access = access;
-        this.missing = missing;
+        this.topicCreator = topicCreator;
     }
 
     @Override
-    public void handle(MetadataRequestData request, Call call) {
+    public void handle(MetadataRequestData request, KafkaCall call) {
         if (call.version() < NO_NAME_VERSION
                 && request.topics() != null
                 && request.topics().stream()
@@ -55,14 +58,15 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
                                 topic ->
                                         topic.name() == null
                                                 || !Uuid.ZERO_UUID.equals(topic.topicId()))) {
-            call.answer(rejectIds(request));
+            call.respond(rejectIds(request));
             return;
         }
         if (request.allowAutoTopicCreation() && request.topics() != null) {
             var names = request.topics().stream().map(MetadataRequestTopic::name).toList();
-            missing.make(names, node.image(), call, () -> whenLed(request, call));
+            topicCreator.create(
+                    names, node.image(), call, () -> respondAfterElection(request, call));
         } else {
-            whenLed(request, call);
+            respondAfterElection(request, call);
         }
     }
 
@@ -80,19 +84,19 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
         return response;
     }
 
-    private void whenLed(MetadataRequestData request, Call call) {
-        leaders.pass(request, call, () -> answer(request, call));
+    private void respondAfterElection(MetadataRequestData request, KafkaCall call) {
+        electionWaiter.awaitLeaders(request, call, () -> respond(request, call));
     }
 
-    private void answer(MetadataRequestData request, Call call) {
+    private void respond(MetadataRequestData request, KafkaCall call) {
         var image = node.image();
-        var answer =
+        var response =
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
                         // Any live node takes what is the controller's, and passes it on.
-                        .setControllerId(node.shown(node.nodeId()));
+                        .setControllerId(node.advertisedId(node.nodeId()));
         for (var broker : node.brokers()) {
-            answer.brokers()
+            response.brokers()
                     .add(
                             new MetadataResponseBroker()
                                     .setNodeId(broker.id())
@@ -100,31 +104,32 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
                                     .setPort(broker.endpoint().port())
                                     .setRack(broker.rack().orElse(null)));
         }
-        var asked = request.topics();
-        if (asked == null || (asked.isEmpty() && call.version() == 0)) {
+        var requested = request.topics();
+        if (requested == null || (requested.isEmpty() && call.version() == 0)) {
             image.topics().all().stream()
                     .filter(topic -> access.mayDescribeTopic(call.caller(), topic.name()))
-                    .map(this::known)
+                    .map(this::describe)
                     .takeWhile(call::tryReserve)
-                    .forEach(answer.topics()::add);
+                    .forEach(response.topics()::add);
         } else {
             // Each once: a name of three letters may stand for thousands of partitions.
-            asked.stream()
+            requested.stream()
                     .distinct()
                     .map(topic -> topic(image, topic, call))
                     .takeWhile(call::tryReserve)
-                    .forEach(answer.topics()::add);
+                    .forEach(response.topics()::add);
         }
-        addAuthorizedOperations(request, answer, call);
-        call.answer(answer);
+        addAuthorizedOperations(request, response, call);
+        call.respond(response);
     }
 
     /// Adds the authorized operations that the request asks for (KIP-430). As in Kafka, they are
     /// also reported for a topic that is requested by name and does not exist.
     private void addAuthorizedOperations(
-            MetadataRequestData request, MetadataResponseData response, Call call) {
+            MetadataRequestData request, MetadataResponseData response, KafkaCall call) {
         if (request.includeClusterAuthorizedOperations()) {
-            response.setClusterAuthorizedOperations(Permissions.ofCluster(access, call.caller()));
+            response.setClusterAuthorizedOperations(
+                    AuthorizedOperations.ofCluster(access, call.caller()));
         }
         if (request.includeTopicAuthorizedOperations()) {
             for (var topic : response.topics()) {
@@ -133,48 +138,49 @@ public final class MetadataHandler implements Handler<MetadataRequestData> {
                         && error != Errors.UNKNOWN_TOPIC_ID
                         && error != Errors.TOPIC_AUTHORIZATION_FAILED) {
                     topic.setTopicAuthorizedOperations(
-                            Permissions.ofTopic(access, call.caller(), topic.name()));
+                            AuthorizedOperations.ofTopic(access, call.caller(), topic.name()));
                 }
             }
         }
     }
 
-    private MetadataResponseTopic topic(ClusterImage image, MetadataRequestTopic asked, Call call) {
-        var name = asked.name();
-        boolean isById = !Uuid.ZERO_UUID.equals(asked.topicId());
+    private MetadataResponseTopic topic(
+            ClusterImage image, MetadataRequestTopic requested, KafkaCall call) {
+        var name = requested.name();
+        boolean isById = !Uuid.ZERO_UUID.equals(requested.topicId());
         try {
             var key =
                     isById
-                            ? new TopicKey.ById(Ids.uuid(asked.topicId()))
+                            ? new TopicKey.ById(KafkaUuids.toJava(requested.topicId()))
                             : new TopicKey.ByName(name == null ? "" : name);
-            return known(access.topic(image, key, call.caller(), Operation.DESCRIBE));
+            return describe(access.resolveTopic(image, key, call.caller(), Operation.DESCRIBE));
         } catch (ApiException e) {
             // A request by id carries the default name "". Echoing it would make the Java client
             // take "" for the name of the topic.
             return new MetadataResponseTopic()
                     .setErrorCode(KafkaErrors.of(e.error().reason()).code())
                     .setName(isById || name == null ? null : name)
-                    .setTopicId(asked.topicId());
+                    .setTopicId(requested.topicId());
         }
     }
 
-    private MetadataResponseTopic known(TopicImage topic) {
-        var answer =
+    private MetadataResponseTopic describe(TopicImage topic) {
+        var response =
                 new MetadataResponseTopic()
                         .setName(topic.name())
-                        .setTopicId(Ids.kafka(topic.topicId()))
-                        .setIsInternal(TopicName.isInternal(topic.name()));
+                        .setTopicId(KafkaUuids.toKafka(topic.topicId()))
+                        .setIsInternal(TopicNameValidator.isInternal(topic.name()));
         for (int i = 0; i < topic.partitions().size(); i++) {
-            answer.partitions().add(partition(i, topic.partitions().get(i)));
+            response.partitions().add(partition(i, topic.partitions().get(i)));
         }
-        return answer;
+        return response;
     }
 
-    private MetadataResponsePartition partition(int number, PartitionState state) {
+    private MetadataResponsePartition partition(int index, PartitionState state) {
         var view = node.partition(state);
         return new MetadataResponsePartition()
                 .setErrorCode(view.error().code())
-                .setPartitionIndex(number)
+                .setPartitionIndex(index)
                 .setLeaderId(view.leader())
                 .setLeaderEpoch(view.leaderEpoch())
                 .setReplicaNodes(view.replicas())

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.OffsetQuestion;
+import dev.weir.replica.core.OffsetQuery;
 
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
@@ -14,7 +14,8 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetFo
 
 /// Where an epoch ends: consumers ask after each change of the leader, to learn whether they have
 /// read what is not in the log any more.
-public final class OffsetForLeaderEpochHandler implements Handler<OffsetForLeaderEpochRequestData> {
+public final class OffsetForLeaderEpochHandler
+        implements KafkaApiHandler<OffsetForLeaderEpochRequestData> {
 
     private static final int NO_EPOCH = -1;
 
@@ -25,31 +26,31 @@ public final class OffsetForLeaderEpochHandler implements Handler<OffsetForLeade
     }
 
     @Override
-    public void handle(OffsetForLeaderEpochRequestData request, Call call) {
+    public void handle(OffsetForLeaderEpochRequestData request, KafkaCall call) {
         var response = new OffsetForLeaderEpochResponseData();
-        var questions = new OffsetQuestions(router, call, response);
+        var lookups = new OffsetLookupBatch(router, call, response);
         for (var topic : request.topics()) {
-            var told = new OffsetForLeaderTopicResult().setTopic(topic.topic());
-            response.topics().add(told);
+            var topicResult = new OffsetForLeaderTopicResult().setTopic(topic.topic());
+            response.topics().add(topicResult);
             for (var partition : topic.partitions()) {
-                var place = new EpochEndOffset().setPartition(partition.partition());
-                told.partitions().add(place);
-                questions.ask(
+                var result = new EpochEndOffset().setPartition(partition.partition());
+                topicResult.partitions().add(result);
+                lookups.lookUp(
                         topic.topic(),
                         partition.partition(),
                         partition.currentLeaderEpoch(),
-                        new OffsetQuestion.EndOfEpoch(partition.leaderEpoch()),
+                        new OffsetQuery.EndOfEpoch(partition.leaderEpoch()),
                         (error, outcome) -> {
-                            place.setErrorCode(error.code());
+                            result.setErrorCode(error.code());
                             if (outcome instanceof ListOffsetsOutcome.Found found
                                     && partition.leaderEpoch() != NO_EPOCH) {
-                                place.setLeaderEpoch(found.leaderEpoch())
+                                result.setLeaderEpoch(found.leaderEpoch())
                                         .setEndOffset(
                                                 Math.max(found.offset(), found.logStartOffset()));
                             }
                         });
             }
         }
-        questions.end();
+        lookups.countDown();
     }
 }

@@ -4,24 +4,24 @@ package dev.weir.broker.kafka.records;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.kafka.Call;
-import dev.weir.broker.kafka.Handler;
-import dev.weir.broker.kafka.Ids;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.kafka.Leaders;
-import dev.weir.broker.kafka.Leaders.Leader;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.kafka.LeaderHintResolver;
+import dev.weir.broker.kafka.LeaderHintResolver.Leader;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.BatchListener;
-import dev.weir.broker.produce.Sender;
-import dev.weir.broker.produce.Senders;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.routing.PartitionRouter;
 import dev.weir.broker.security.TopicKey;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Receipt;
-import dev.weir.turns.StreamTimers;
+import dev.weir.replica.core.ProduceReceipt;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -45,95 +45,102 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Stores batches, one a partition, as they are.
-public final class ProduceHandler implements Handler<ProduceRequestData> {
+public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData> {
 
     /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 10;
 
     /// Limits the record errors of one response, each of which is larger than a small record.
-    private static final int RECORD_ERRORS_MAX = 10_000;
+    private static final int MAX_RECORD_ERRORS = 10_000;
 
     private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
-    private final Senders senders;
-    private final Leaders leaders;
+    private final ProduceService produceService;
+    private final LeaderHintResolver leaders;
     private final RequestMeters meters;
 
-    public ProduceHandler(Senders senders, Leaders leaders, RequestMeters meters) {
-        this.senders = senders;
+    public ProduceHandler(
+            ProduceService produceService, LeaderHintResolver leaders, RequestMeters meters) {
+        this.produceService = produceService;
         this.leaders = leaders;
         this.meters = meters;
     }
 
     @Override
-    public void handle(ProduceRequestData request, Call call) {
-        var batches = new ArrayList<Batch>();
-        var answer = new Answer(call, request.acks() == 0);
+    public void handle(ProduceRequestData request, KafkaCall call) {
+        var batches = new ArrayList<PartitionBatch>();
+        var pending = new PendingResponse(call, request.acks() == 0);
         boolean isHeavy = false;
         long sizeBytes = 0;
         for (var topic : request.topicData()) {
             if (topic.partitionData().isEmpty()) {
                 continue;
             }
-            var told = new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
-            answer.response.responses().add(told);
+            var topicResponse =
+                    new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
+            pending.response.responses().add(topicResponse);
             for (var partition : topic.partitionData()) {
-                var place = new PartitionProduceResponse().setIndex(partition.index());
-                told.partitionResponses().add(place);
-                var batch = new Batch(key(topic), partition, place, answer);
+                var result = new PartitionProduceResponse().setIndex(partition.index());
+                topicResponse.partitionResponses().add(result);
+                var batch = new PartitionBatch(key(topic), partition, result, pending);
                 isHeavy |= batch.isCompressed();
                 sizeBytes += batch.bytes.remaining();
                 batches.add(batch);
             }
         }
         meters.produceReceived(sizeBytes);
-        answer.left.set(batches.size() + 1);
-        answer.unread.set(batches.size());
+        pending.remaining.set(batches.size() + 1);
+        pending.unreleased.set(batches.size());
         // Compressed batches are opened before they are stored, which takes long.
-        call.inOrder(
+        call.runInOrder(
                 isHeavy,
                 () -> {
-                    var sender = senders.atLeaders(call.caller());
-                    batches.forEach(batch -> append(batch, request, sender, call));
-                    answer.one();
+                    var session = produceService.openLeaderOnlySession(call.caller());
+                    batches.forEach(batch -> append(batch, request, session, call));
+                    pending.countDown();
                 });
     }
 
-    private void append(Batch batch, ProduceRequestData request, Sender sender, Call call) {
+    private void append(
+            PartitionBatch batch,
+            ProduceRequestData request,
+            ProduceSession session,
+            KafkaCall call) {
         try {
-            var topic = sender.topic(batch.key);
-            PartitionRouter.partition(topic, batch.place.index());
-            var refusal = refusal(batch, request, call.version());
-            if (refusal != Errors.NONE) {
-                batch.end(refusal);
+            var topic = session.topic(batch.key);
+            PartitionRouter.partition(topic, batch.result.index());
+            var error = validate(batch, request, call.version());
+            if (error != Errors.NONE) {
+                batch.complete(error);
                 return;
             }
             long waitMs = Math.clamp(request.timeoutMs(), 1, ApiLimits.ACK_TIMEOUT_MS);
-            var terms =
-                    new Sender.Terms(
+            var options =
+                    new ProduceSession.Options(
                             acks(request.acks()),
                             OptionalInt.empty(),
-                            StreamTimers.nowMs() + waitMs);
-            batch.append(topic, sender, terms);
+                            StreamTimer.nowMs() + waitMs);
+            batch.append(topic, session, options);
         } catch (ApiException e) {
-            batch.refused(e.error());
+            batch.onRejected(e.error());
         }
     }
 
-    private static Errors refusal(Batch batch, ProduceRequestData request, short version) {
+    private static Errors validate(
+            PartitionBatch batch, ProduceRequestData request, short version) {
         if (request.acks() < -1 || request.acks() > 1) {
             return Errors.INVALID_REQUIRED_ACKS;
         }
         if (request.transactionalId() != null) {
             return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         }
-        return BatchFraming.check(batch.bytes, version);
+        return BatchFramingValidator.check(batch.bytes, version);
     }
 
     private static TopicKey key(TopicProduceData topic) {
         return Uuid.ZERO_UUID.equals(topic.topicId())
                 ? new TopicKey.ByName(topic.name())
-                : new TopicKey.ById(Ids.uuid(topic.topicId()));
+                : new TopicKey.ById(KafkaUuids.toJava(topic.topicId()));
     }
 
     private static Acks acks(short acks) {
@@ -145,29 +152,29 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
     }
 
     /// What is known of all partitions' batches together.
-    private static final class Answer {
+    private static final class PendingResponse {
 
-        private final Call call;
-        private final boolean isSilent;
+        private final KafkaCall call;
+        private final boolean isAcksNone;
         private final ProduceResponseData response = new ProduceResponseData();
 
         /// Batches without an answer, and one for the request itself.
-        private final AtomicInteger left = new AtomicInteger();
+        private final AtomicInteger remaining = new AtomicInteger();
 
         /// Batches whose bytes are still needed.
-        private final AtomicInteger unread = new AtomicInteger();
+        private final AtomicInteger unreleased = new AtomicInteger();
 
         private final AtomicInteger recordErrors = new AtomicInteger();
 
-        private volatile boolean isRefused;
+        private volatile boolean isRejected;
 
-        Answer(Call call, boolean isSilent) {
+        PendingResponse(KafkaCall call, boolean isAcksNone) {
             this.call = call;
-            this.isSilent = isSilent;
+            this.isAcksNone = isAcksNone;
         }
 
         /// Lists a leader that a refusal names.
-        void name(Leader leader) {
+        void addNodeEndpoint(Leader leader) {
             synchronized (response) {
                 if (response.nodeEndpoints().find(leader.nodeId()) == null) {
                     response.nodeEndpoints()
@@ -181,43 +188,43 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
             }
         }
 
-        void one() {
-            if (left.decrementAndGet() > 0) {
+        void countDown() {
+            if (remaining.decrementAndGet() > 0) {
                 return;
             }
-            if (!isSilent) {
-                call.answer(response);
-            } else if (isRefused) {
+            if (!isAcksNone) {
+                call.respond(response);
+            } else if (isRejected) {
                 // All that a client hears that wants no answers.
                 call.disconnect("records that want no answer were refused");
             } else {
-                call.end();
+                call.completeWithoutResponse();
             }
         }
     }
 
     /// One partition's batch.
-    private final class Batch implements BatchListener {
+    private final class PartitionBatch implements BatchListener {
 
         private final TopicKey key;
-        private final PartitionProduceResponse place;
-        private final Answer answer;
+        private final PartitionProduceResponse result;
+        private final PendingResponse pending;
 
         /// Replaced by an empty buffer once the batch is in the log: it points into the request,
         /// which is no longer counted while the batch waits for the followers.
         private volatile ByteBuffer bytes;
 
-        private final AtomicBoolean isRead = new AtomicBoolean();
+        private final AtomicBoolean isReleased = new AtomicBoolean();
         private @Nullable TopicImage topic;
 
-        Batch(
+        PartitionBatch(
                 TopicKey key,
                 PartitionProduceData data,
-                PartitionProduceResponse place,
-                Answer answer) {
+                PartitionProduceResponse result,
+                PendingResponse pending) {
             this.key = key;
-            this.place = place;
-            this.answer = answer;
+            this.result = result;
+            this.pending = pending;
             this.bytes =
                     data.records() instanceof MemoryRecords records
                             ? records.buffer().slice()
@@ -229,47 +236,49 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         }
 
         int compression() {
-            return bytes.get(RecordBatchFormat.ATTRIBUTES_AT + 1)
+            return bytes.get(RecordBatchFormat.ATTRIBUTES_POSITION + 1)
                     & RecordBatchFormat.COMPRESSION_MASK;
         }
 
-        void append(TopicImage found, Sender sender, Sender.Terms terms) {
-            topic = found;
-            if (!BatchFraming.startsAtZero(bytes)) {
-                end(Errors.INVALID_RECORD);
+        void append(TopicImage topicImage, ProduceSession session, ProduceSession.Options options) {
+            topic = topicImage;
+            if (!BatchFramingValidator.startsAtZero(bytes)) {
+                complete(Errors.INVALID_RECORD);
                 return;
             }
-            sender.append(found, place.index(), bytes, terms, this);
+            session.append(topicImage, result.index(), bytes, options, this);
         }
 
         @Override
-        public void bytesReleased() {
+        public void onBytesReleased() {
             bytes = NO_BYTES;
-            if (isRead.compareAndSet(false, true) && answer.unread.decrementAndGet() == 0) {
-                answer.call.bytesReleased();
+            if (isReleased.compareAndSet(false, true)
+                    && pending.unreleased.decrementAndGet() == 0) {
+                pending.call.releaseRequestMemory();
             }
         }
 
         @Override
-        public void stored(Receipt receipt) {
-            place.setBaseOffset(receipt.baseOffset()).setLogAppendTimeMs(receipt.logAppendTimeMs());
-            end(Errors.NONE);
+        public void onStored(ProduceReceipt receipt) {
+            result.setBaseOffset(receipt.baseOffset())
+                    .setLogAppendTimeMs(receipt.logAppendTimeMs());
+            complete(Errors.NONE);
         }
 
         /// Lists the offending records (KIP-467), so that clients can tell them from the others.
         @Override
-        public void recordsRejected(List<Integer> indexes, String reason) {
+        public void onRecordsRejected(List<Integer> indexes, String reason) {
             var message =
                     reason
                             + " in topic partition "
                             + Objects.requireNonNull(topic).name()
                             + "-"
-                            + place.index();
+                            + result.index();
             for (int index : indexes) {
-                if (answer.recordErrors.incrementAndGet() > RECORD_ERRORS_MAX) {
+                if (pending.recordErrors.incrementAndGet() > MAX_RECORD_ERRORS) {
                     return;
                 }
-                place.recordErrors()
+                result.recordErrors()
                         .add(
                                 new BatchIndexAndErrorMessage()
                                         .setBatchIndex(index)
@@ -278,47 +287,47 @@ public final class ProduceHandler implements Handler<ProduceRequestData> {
         }
 
         @Override
-        public void refused(ApiError error) {
-            meters.refused("produce", error.reason().name());
-            place.setErrorMessage(error.message());
-            end(isDamaged(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error));
+        public void onRejected(ApiError error) {
+            meters.rejected("produce", error.reason().name());
+            result.setErrorMessage(error.message());
+            complete(isChecksumError(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error));
         }
 
         /// What a line has damaged is worth sending again, unlike what was wrong from the start.
-        private static boolean isDamaged(ApiError error) {
+        private static boolean isChecksumError(ApiError error) {
             return error.reason() == ErrorReason.CORRUPT_BATCH
                     && error.violations().stream()
                             .anyMatch(field -> field.subject().equals("record_batch.crc"));
         }
 
-        void end(Errors error) {
+        void complete(Errors error) {
             if (topic != null
                     && error != Errors.MESSAGE_TOO_LARGE
                     && error != Errors.CORRUPT_MESSAGE) {
                 // With an unknown producer, clients go by it whether its records were deleted.
-                place.setLogStartOffset(leaders.logStartOffset(topic, place.index()));
+                result.setLogStartOffset(leaders.logStartOffset(topic, result.index()));
                 if (error == Errors.NOT_LEADER_OR_FOLLOWER
-                        && answer.call.version() >= LEADER_HINT_VERSION) {
-                    hint(topic);
+                        && pending.call.version() >= LEADER_HINT_VERSION) {
+                    addLeaderHint(topic);
                 }
             }
-            place.setErrorCode(error.code());
+            result.setErrorCode(error.code());
             if (error != Errors.NONE) {
-                place.setBaseOffset(-1);
-                answer.isRefused = true;
+                result.setBaseOffset(-1);
+                pending.isRejected = true;
             }
-            bytesReleased();
-            answer.one();
+            onBytesReleased();
+            pending.countDown();
         }
 
-        private void hint(TopicImage found) {
-            leaders.of(found, place.index())
+        private void addLeaderHint(TopicImage topicImage) {
+            leaders.find(topicImage, result.index())
                     .ifPresent(
                             leader -> {
-                                place.currentLeader()
+                                result.currentLeader()
                                         .setLeaderId(leader.nodeId())
                                         .setLeaderEpoch(leader.epoch());
-                                answer.name(leader);
+                                pending.addNodeEndpoint(leader);
                             });
         }
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.fetch;
 
-import static dev.weir.broker.api.ApiClient.batch;
-import static dev.weir.broker.api.ApiClient.refusal;
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,8 +14,8 @@ import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.Unsubscribe;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.api.ApiClient;
 import dev.weir.broker.api.RecordedStream;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
@@ -35,12 +35,12 @@ class FetchStreamTest {
 
     @TempDir private static Path directory;
     private static TestNode node;
-    private static ApiClient client;
+    private static TestApiClient client;
 
     @BeforeAll
     static void start() {
         node = TestNode.start(directory, Map.of("stream.subscriptions.max", "3"));
-        client = new ApiClient(node.channel());
+        client = new TestApiClient(node.channel());
     }
 
     @AfterAll
@@ -49,7 +49,7 @@ class FetchStreamTest {
     }
 
     @Test
-    void saysWhereItStartsAndPushesWhatIsThereAndWhatComes() {
+    void reportsStartOffsetAndPushesExistingAndNewRecords() {
         var topic = client.createTopic("push", 1);
         client.append(topic, batch("a", "b"));
         var stream = open();
@@ -57,22 +57,22 @@ class FetchStreamTest {
         stream.send(subscribe(1, topic, fromOffset(1)));
         var first = stream.next();
         stream.send(grant(1_000_000));
-        var there = stream.next();
+        var existing = stream.next();
         client.append(topic, batch("c"));
-        var came = stream.next();
+        var received = stream.next();
 
         assertThat(first.getStartOffset()).isEqualTo(1);
         assertThat(first.getHighWatermark()).isEqualTo(2);
         assertThat(first.getRecordBatches().isEmpty()).isTrue();
-        assertThat(firstBatch(there).baseOffset()).isZero();
-        assertThat(firstBatch(came).baseOffset()).isEqualTo(2);
-        assertThat(came.getHighWatermark()).isEqualTo(3);
+        assertThat(firstBatch(existing).baseOffset()).isZero();
+        assertThat(firstBatch(received).baseOffset()).isEqualTo(2);
+        assertThat(received.getHighWatermark()).isEqualTo(3);
         stream.complete();
         stream.awaitCompletion();
     }
 
     @Test
-    void pushesNothingWithoutCreditAndTheFirstBatchEvenAboveIt() {
+    void pushesOnlyWithCreditAndFirstBatchMayExceedIt() {
         var topic = client.createTopic("credit", 1);
         client.append(topic, batch("x".repeat(1000)));
         client.append(topic, batch("y".repeat(1000)));
@@ -83,19 +83,19 @@ class FetchStreamTest {
         stream.send(grant(1));
         var only = stream.next();
         // An answer to something else proves that nothing more was pushed before it.
-        stream.send(subscribe(2, ApiClient.topic("nowhere"), earliest()));
-        var refused = stream.next();
+        stream.send(subscribe(2, TestApiClient.topic("nowhere"), earliest()));
+        var rejection = stream.next();
         stream.send(grant(3000));
         var next = stream.next();
 
         assertThat(batches(only)).isEqualTo(1);
-        assertThat(refused.getSubscriptionId()).isEqualTo(2);
+        assertThat(rejection.getSubscriptionId()).isEqualTo(2);
         assertThat(firstBatch(next).baseOffset()).isEqualTo(1);
         stream.complete();
     }
 
     @Test
-    void servesASmallPartitionBesideABusyOne() {
+    void busyPartitionDoesNotStarveSmallOne() {
         var busy = client.createTopic("busy", 1);
         var small = client.createTopic("small", 1);
         for (int i = 0; i < 20; i++) {
@@ -119,22 +119,22 @@ class FetchStreamTest {
     }
 
     @Test
-    void endsOnlyTheSubscriptionThatIsRefused() {
+    void errorEndsOnlyItsSubscription() {
         var topic = client.createTopic("survives", 1);
         client.append(topic, batch("a"));
         var stream = open();
         stream.send(grant(1_000_000));
 
-        stream.send(subscribe(1, ApiClient.topic("nowhere"), earliest()));
-        assertRefused(stream.next(), 1, ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
+        stream.send(subscribe(1, TestApiClient.topic("nowhere"), earliest()));
+        assertRejected(stream.next(), 1, ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
         stream.send(subscribe(2, topic, fromOffset(-1)));
-        assertRefused(stream.next(), 2, ErrorReason.OFFSET_OUT_OF_RANGE);
+        assertRejected(stream.next(), 2, ErrorReason.OFFSET_OUT_OF_RANGE);
         stream.send(subscribe(3, topic, fromOffset(Long.MAX_VALUE)));
-        assertRefused(stream.next(), 3, ErrorReason.OFFSET_OUT_OF_RANGE);
+        assertRejected(stream.next(), 3, ErrorReason.OFFSET_OUT_OF_RANGE);
         stream.send(subscribe(4, topic, StartPosition.getDefaultInstance()));
-        assertRefused(stream.next(), 4, ErrorReason.INVALID_REQUEST);
+        assertRejected(stream.next(), 4, ErrorReason.INVALID_REQUEST);
         stream.send(subscribe(5, topic, earliest(), -1));
-        assertRefused(stream.next(), 5, ErrorReason.INVALID_REQUEST);
+        assertRejected(stream.next(), 5, ErrorReason.INVALID_REQUEST);
         stream.send(subscribe(6, topic, earliest()));
 
         assertThat(stream.next().getStartOffset()).isZero();
@@ -143,21 +143,21 @@ class FetchStreamTest {
     }
 
     @Test
-    void namesTheRangeWhenAnOffsetIsOutside() {
+    void offsetOutOfRangeReportsValidRange() {
         var topic = client.createTopic("range", 1);
         client.append(topic, batch("a", "b", "c"));
         var stream = open();
 
         stream.send(subscribe(1, topic, fromOffset(4)));
 
-        var refused = refusal(stream.next().getError());
-        assertThat(refused.metadata("log_start")).isEqualTo("0");
-        assertThat(refused.metadata("high_watermark")).isEqualTo("3");
+        var rejection = rejection(stream.next().getError());
+        assertThat(rejection.metadata("log_start")).isEqualTo("0");
+        assertThat(rejection.metadata("high_watermark")).isEqualTo("3");
         stream.complete();
     }
 
     @Test
-    void refusesALeaderEpochThatIsNotTheLeaders() {
+    void rejectsWrongLeaderEpoch() {
         var topic = client.createTopic("epochs", 1);
         client.append(topic, batch("a"));
         var stream = open();
@@ -166,12 +166,12 @@ class FetchStreamTest {
 
         stream.send(request.build());
 
-        assertThat(refusal(stream.next().getError()).reason()).isEqualTo(ErrorReason.NOT_LEADER);
+        assertThat(rejection(stream.next().getError()).reason()).isEqualTo(ErrorReason.NOT_LEADER);
         stream.complete();
     }
 
     @Test
-    void boundsTheSubscriptionsOfAStream() {
+    void limitsSubscriptionsPerStream() {
         var topic = client.createTopic("many", 1);
         var stream = open();
 
@@ -180,7 +180,7 @@ class FetchStreamTest {
             assertThat(stream.next().hasError()).isFalse();
         }
         stream.send(subscribe(4, topic, earliest()));
-        assertRefused(stream.next(), 4, ErrorReason.SUBSCRIPTION_LIMIT);
+        assertRejected(stream.next(), 4, ErrorReason.SUBSCRIPTION_LIMIT);
         stream.send(
                 FetchRequest.newBuilder()
                         .setUnsubscribe(Unsubscribe.newBuilder().setSubscriptionId(1))
@@ -192,21 +192,21 @@ class FetchStreamTest {
     }
 
     @Test
-    void refusesSubscriptionsAboveTheLimitOfTheNodeUntilOthersEnd() {
+    void rejectsSubscriptionsAboveNodeLimitUntilOthersEnd() {
         var topic = client.createTopic("node-limit", 1);
         var large = subscribe(1, topic, earliest()).toBuilder();
         large.getSubscribeBuilder().setRack("r".repeat(4_000_000));
         var request = large.build();
         // The limit is a tenth of the heap, and each of these counts as 8 MB.
-        long streamsMax = Runtime.getRuntime().maxMemory() / 10 / 8_000_000 + 1;
-        var streams = Stream.generate(() -> open()).limit(streamsMax).toList();
+        long maxStreams = Runtime.getRuntime().maxMemory() / 10 / 8_000_000 + 1;
+        var streams = Stream.generate(() -> open()).limit(maxStreams).toList();
 
         FetchResponse last = null;
         for (var stream : streams) {
             stream.send(request);
             last = stream.next();
         }
-        assertRefused(last, 1, ErrorReason.SUBSCRIPTION_LIMIT);
+        assertRejected(last, 1, ErrorReason.SUBSCRIPTION_LIMIT);
 
         var first = streams.getFirst();
         first.send(request);
@@ -215,16 +215,16 @@ class FetchStreamTest {
     }
 
     @Test
-    void endsAStreamThatGrantsNothing() {
+    void zeroGrantEndsStream() {
         var stream = open();
 
         stream.send(grant(0));
 
-        assertThat(refusal(stream.error()).reason()).isEqualTo(ErrorReason.INVALID_REQUEST);
+        assertThat(rejection(stream.error()).reason()).isEqualTo(ErrorReason.INVALID_REQUEST);
     }
 
     @Test
-    void holdsLittleForAReaderThatNeverReads() {
+    void buffersLittleForReaderThatNeverReads() {
         var topic = client.createTopic("never-read", 1);
         int total = 0;
         for (int i = 0; i < 40; i++) {
@@ -259,9 +259,10 @@ class FetchStreamTest {
         return RecordedStream.open(stub::fetch);
     }
 
-    private static void assertRefused(FetchResponse answer, int subscription, ErrorReason reason) {
-        assertThat(answer.getSubscriptionId()).isEqualTo(subscription);
-        assertThat(refusal(answer.getError()).reason()).isEqualTo(reason);
+    private static void assertRejected(
+            FetchResponse response, int subscription, ErrorReason reason) {
+        assertThat(response.getSubscriptionId()).isEqualTo(subscription);
+        assertThat(rejection(response.getError()).reason()).isEqualTo(reason);
     }
 
     private static FetchRequest subscribe(int id, TopicRef topic, StartPosition start) {
@@ -291,13 +292,13 @@ class FetchStreamTest {
         return StartPosition.newBuilder().setOffset(offset).build();
     }
 
-    private static RecordBatch firstBatch(FetchResponse answer) {
-        return RecordBatch.at(answer.getRecordBatches().asReadOnlyByteBuffer(), 0);
+    private static RecordBatch firstBatch(FetchResponse response) {
+        return RecordBatch.at(response.getRecordBatches().asReadOnlyByteBuffer(), 0);
     }
 
-    private static int batches(FetchResponse answer) {
+    private static int batches(FetchResponse response) {
         int count = 0;
-        for (var _ : RecordBatches.in(answer.getRecordBatches().asReadOnlyByteBuffer())) {
+        for (var _ : RecordBatches.in(response.getRecordBatches().asReadOnlyByteBuffer())) {
             count++;
         }
         return count;

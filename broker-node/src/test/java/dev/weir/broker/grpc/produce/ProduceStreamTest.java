@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.produce;
 
-import static dev.weir.broker.api.ApiClient.batch;
-import static dev.weir.broker.api.ApiClient.refusal;
-import static dev.weir.broker.api.ApiClient.request;
-import static dev.weir.broker.api.ApiClient.sequenced;
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
+import static dev.weir.broker.api.TestApiClient.request;
+import static dev.weir.broker.api.TestApiClient.sequenced;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,8 +21,8 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.Sequence;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.api.ApiClient;
 import dev.weir.broker.api.RecordedStream;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
@@ -43,7 +43,7 @@ class ProduceStreamTest {
 
     @TempDir private static Path directory;
     private static TestNode node;
-    private static ApiClient client;
+    private static TestApiClient client;
 
     @BeforeAll
     static void start() {
@@ -53,7 +53,7 @@ class ProduceStreamTest {
                         Map.of(
                                 "produce.credit.bytes", "" + CREDIT,
                                 "message.max.bytes", "" + 128 * 1024));
-        client = new ApiClient(node.channel());
+        client = new TestApiClient(node.channel());
     }
 
     @AfterAll
@@ -62,7 +62,7 @@ class ProduceStreamTest {
     }
 
     @Test
-    void answersEachRequestWithWhereItIsAndHowSafe() {
+    void respondsWithOffsetAndDurability() {
         var topic = client.createTopic("receipts", 1);
         var stream = open();
 
@@ -83,12 +83,12 @@ class ProduceStreamTest {
     }
 
     @Test
-    void goesOnAfterRequestsThatAreRefused() {
+    void continuesAfterRejectedRequests() {
         var topic = client.createTopic("goes-on", 1);
         var stream = open();
 
-        stream.send(request(1, ApiClient.topic("no-such-topic"), batch("a")));
-        stream.send(request(2, ApiClient.topic("../x"), batch("a")));
+        stream.send(request(1, TestApiClient.topic("no-such-topic"), batch("a")));
+        stream.send(request(2, TestApiClient.topic("../x"), batch("a")));
         stream.send(request(3, topic, batch("a")).toBuilder().setPartition(9).build());
         stream.send(request(4, topic, batch("a")).toBuilder().clearPartition().build());
         stream.send(request(5, topic, batch("a")).toBuilder().clearPayload().build());
@@ -107,11 +107,11 @@ class ProduceStreamTest {
     }
 
     @Test
-    void refusesBatchesThatContradictThemselves() {
+    void rejectsMalformedBatches() {
         var topic = client.createTopic("corrupt", 1);
         var stream = open();
 
-        stream.send(request(1, topic, flipped(batch("a"), RecordBatchFormat.CRC_AT)));
+        stream.send(request(1, topic, flipped(batch("a"), RecordBatchFormat.CRC_POSITION)));
         stream.send(request(2, topic, recounted(batch("a", "b"), 3)));
         stream.send(request(3, topic, truncatedVarint()));
         stream.send(request(4, topic, ByteBuffer.allocate(10)));
@@ -119,30 +119,31 @@ class ProduceStreamTest {
         stream.send(request(6, topic, batch("good")));
 
         for (int id = 1; id <= 5; id++) {
-            var answer = stream.next();
-            assertThat(answer.getRequestId()).isEqualTo(id);
-            assertThat(refusal(answer.getError()).reason()).isEqualTo(ErrorReason.CORRUPT_BATCH);
-            assertThat(answer.getCreditBytes()).isPositive();
+            var response = stream.next();
+            assertThat(response.getRequestId()).isEqualTo(id);
+            assertThat(rejection(response.getError()).reason())
+                    .isEqualTo(ErrorReason.CORRUPT_BATCH);
+            assertThat(response.getCreditBytes()).isPositive();
         }
         assertThat(stream.next().getReceipts(0).getBaseOffset()).isZero();
         stream.complete();
     }
 
     @Test
-    void refusesABatchAboveTheLimitAndNamesTheLimit() {
+    void rejectsOversizedBatchAndReportsLimit() {
         var topic = client.createTopic("too-large", 1);
         var stream = open();
 
         stream.send(request(1, topic, batch("x".repeat(130 * 1024))));
 
-        var refused = refusal(stream.next().getError());
-        assertThat(refused.reason()).isEqualTo(ErrorReason.MESSAGE_TOO_LARGE);
-        assertThat(refused.metadata("limit")).isEqualTo("" + 128 * 1024);
+        var rejection = rejection(stream.next().getError());
+        assertThat(rejection.reason()).isEqualTo(ErrorReason.MESSAGE_TOO_LARGE);
+        assertThat(rejection.metadata("limit")).isEqualTo("" + 128 * 1024);
         stream.complete();
     }
 
     @Test
-    void refusesWhatIsSentBeyondTheCreditAndNothingElse() {
+    void rejectsOnlyRequestThatExceedsCredit() {
         var topic = client.createTopic("overrun", 1);
         var stream = open();
         var tooMuch = request(1, topic, batch("x".repeat(CREDIT + 1024)));
@@ -151,21 +152,21 @@ class ProduceStreamTest {
         stream.send(request(2, topic, batch("fits")));
 
         var overrun = stream.next();
-        assertThat(refusal(overrun.getError()).reason()).isEqualTo(ErrorReason.CREDIT_OVERRUN);
+        assertThat(rejection(overrun.getError()).reason()).isEqualTo(ErrorReason.CREDIT_OVERRUN);
         assertThat(overrun.getCreditBytes()).isZero();
-        var answered = stream.next();
-        assertThat(answered.getReceiptsList()).hasSize(1);
-        assertThat(answered.getCreditBytes())
+        var accepted = stream.next();
+        assertThat(accepted.getReceiptsList()).hasSize(1);
+        assertThat(accepted.getCreditBytes())
                 .isEqualTo(request(2, topic, batch("fits")).getSerializedSize());
         stream.complete();
     }
 
     @Test
-    void givesTheCreditOfUnansweredRequestsBack() {
+    void returnsCreditForAcksNoneRequests() {
         var topic = client.createTopic("silent", 1);
         var stream = open();
         long sent = 0;
-        long given = 0;
+        long returnedCredit = 0;
 
         // More than the initial credit: it only works if credit comes back.
         while (sent < 4L * CREDIT) {
@@ -173,22 +174,22 @@ class ProduceStreamTest {
                     request(1, topic, batch("x".repeat(60 * 1024))).toBuilder()
                             .setAcks(Acks.ACKS_NONE)
                             .build();
-            while (CREDIT + given - sent < request.getSerializedSize()) {
-                var answer = stream.next();
-                assertThat(answer.hasError()).isFalse();
-                assertThat(answer.getReceiptsList()).isEmpty();
-                given += answer.getCreditBytes();
+            while (CREDIT + returnedCredit - sent < request.getSerializedSize()) {
+                var response = stream.next();
+                assertThat(response.hasError()).isFalse();
+                assertThat(response.getReceiptsList()).isEmpty();
+                returnedCredit += response.getCreditBytes();
             }
             stream.send(request);
             sent += request.getSerializedSize();
         }
 
         stream.complete();
-        assertThat(given).isPositive();
+        assertThat(returnedCredit).isPositive();
     }
 
     @Test
-    void answersADuplicateWithItsFirstOffset() {
+    void duplicateReturnsOriginalOffset() {
         var topic = client.createTopic("duplicates", 1);
         long id = producerId();
         var stream = open();
@@ -197,9 +198,9 @@ class ProduceStreamTest {
         stream.send(request(2, topic, sequenced(id, 0, 2, "c")));
         stream.send(request(3, topic, sequenced(id, 0, 0, "a", "b")));
 
-        var answers = answers(stream, 3);
-        assertThat(answers.get(1L).getReceipts(0).getAtLeastOnce()).isFalse();
-        var repeated = answers.get(3L).getReceipts(0);
+        var responses = responses(stream, 3);
+        assertThat(responses.get(1L).getReceipts(0).getAtLeastOnce()).isFalse();
+        var repeated = responses.get(3L).getReceipts(0);
         assertThat(repeated.getDuplicate()).isTrue();
         assertThat(repeated.getBaseOffset()).isZero();
         assertThat(client.readAll(topic).getRecordsCount()).isEqualTo(3);
@@ -207,7 +208,7 @@ class ProduceStreamTest {
     }
 
     @Test
-    void refusesAGapInTheSequenceAndNamesWhatItExpects() {
+    void rejectsSequenceGapAndReportsExpectedSequence() {
         var topic = client.createTopic("gaps", 1);
         long id = producerId();
         var stream = open();
@@ -216,18 +217,18 @@ class ProduceStreamTest {
         stream.send(request(2, topic, sequenced(id, 0, 0, "a")));
         stream.send(request(3, topic, sequenced(id, 0, 2, "c")));
 
-        var answers = answers(stream, 3);
-        assertThat(refusal(answers.get(1L).getError()).reason())
+        var responses = responses(stream, 3);
+        assertThat(rejection(responses.get(1L).getError()).reason())
                 .isIn(ErrorReason.OUT_OF_ORDER_SEQUENCE, ErrorReason.UNKNOWN_PRODUCER_ID);
-        assertThat(answers.get(2L).hasError()).isFalse();
-        var gap = refusal(answers.get(3L).getError());
+        assertThat(responses.get(2L).hasError()).isFalse();
+        var gap = rejection(responses.get(3L).getError());
         assertThat(gap.reason()).isEqualTo(ErrorReason.OUT_OF_ORDER_SEQUENCE);
         assertThat(gap.metadata("expected_sequence")).isEqualTo("1");
         stream.complete();
     }
 
     @Test
-    void fencesAProducerWhoseNextEpochHasWritten() {
+    void fencesProducerWithOlderEpoch() {
         var topic = client.createTopic("fenced", 1);
         long id = producerId();
         var stream = open();
@@ -235,15 +236,15 @@ class ProduceStreamTest {
         stream.send(request(1, topic, sequenced(id, 1, 0, "new")));
         stream.send(request(2, topic, sequenced(id, 0, 0, "old")));
 
-        var answers = answers(stream, 2);
-        assertThat(answers.get(1L).hasError()).isFalse();
-        assertThat(refusal(answers.get(2L).getError()).reason())
+        var responses = responses(stream, 2);
+        assertThat(responses.get(1L).hasError()).isFalse();
+        assertThat(rejection(responses.get(2L).getError()).reason())
                 .isEqualTo(ErrorReason.PRODUCER_FENCED);
         stream.complete();
     }
 
     @Test
-    void keepsTheOrderOfStructuredAndFinishedBatches() {
+    void preservesOrderOfStructuredAndEncodedBatches() {
         var topic = client.createTopic("mixed", 1);
         long id = producerId();
         var stream = open();
@@ -254,7 +255,7 @@ class ProduceStreamTest {
                     ProduceRequest.newBuilder()
                             .setTopic(topic)
                             .setRecords(
-                                    ApiClient.records("structured").toBuilder()
+                                    TestApiClient.records("structured").toBuilder()
                                             .setSequence(structured))
                             .build());
             stream.send(request(at + 1, topic, sequenced(id, 0, at + 1, "finished")));
@@ -271,14 +272,14 @@ class ProduceStreamTest {
     }
 
     /// So many answers, by request id: refusals overtake what waits for the disk.
-    private static Map<Long, ProduceResponse> answers(
+    private static Map<Long, ProduceResponse> responses(
             RecordedStream<ProduceRequest, ProduceResponse> stream, int count) {
-        var answers = new HashMap<Long, ProduceResponse>();
+        var responses = new HashMap<Long, ProduceResponse>();
         for (int at = 0; at < count; at++) {
-            var answer = stream.next();
-            answers.put(answer.getRequestId(), answer);
+            var response = stream.next();
+            responses.put(response.getRequestId(), response);
         }
-        return answers;
+        return responses;
     }
 
     private static long producerId() {
@@ -288,7 +289,7 @@ class ProduceStreamTest {
     }
 
     private static ErrorReason reason(RecordedStream<ProduceRequest, ProduceResponse> stream) {
-        return refusal(stream.next().getError()).reason();
+        return rejection(stream.next().getError()).reason();
     }
 
     private static ByteBuffer flipped(ByteBuffer batch, int at) {
@@ -296,20 +297,20 @@ class ProduceStreamTest {
     }
 
     private static ByteBuffer recounted(ByteBuffer batch, int count) {
-        batch.putInt(RecordBatchFormat.RECORD_COUNT_AT, count);
+        batch.putInt(RecordBatchFormat.RECORD_COUNT_POSITION, count);
         return resealed(batch);
     }
 
     /// The record's length varint says that it goes on, and the batch ends.
     private static ByteBuffer truncatedVarint() {
         var whole = batch("a");
-        var cut = ByteBuffer.allocate(RecordBatchFormat.HEADER_BYTES + 1);
-        cut.put(0, whole, 0, RecordBatchFormat.HEADER_BYTES);
-        cut.put(RecordBatchFormat.HEADER_BYTES, (byte) 0x80);
-        cut.putInt(
-                RecordBatchFormat.BATCH_LENGTH_AT,
-                cut.limit() - RecordBatchFormat.LENGTH_PREFIX_BYTES);
-        return resealed(cut);
+        var truncated = ByteBuffer.allocate(RecordBatchFormat.HEADER_BYTES + 1);
+        truncated.put(0, whole, 0, RecordBatchFormat.HEADER_BYTES);
+        truncated.put(RecordBatchFormat.HEADER_BYTES, (byte) 0x80);
+        truncated.putInt(
+                RecordBatchFormat.BATCH_LENGTH_POSITION,
+                truncated.limit() - RecordBatchFormat.LENGTH_PREFIX_BYTES);
+        return resealed(truncated);
     }
 
     private static ByteBuffer trailing(ByteBuffer batch) {
@@ -317,17 +318,17 @@ class ProduceStreamTest {
     }
 
     private static ByteBuffer resealed(ByteBuffer batch) {
-        return batch.putInt(RecordBatchFormat.CRC_AT, RecordBatch.at(batch, 0).computeCrc());
+        return batch.putInt(RecordBatchFormat.CRC_POSITION, RecordBatch.at(batch, 0).computeCrc());
     }
 
     @Test
-    void takesATopicByItsIdAndRefusesAnIdThatIsGone() {
+    void acceptsTopicIdAndRejectsDeletedId() {
         client.createTopic("by-id", 1);
         var described =
                 client.metadata()
                         .describeTopic(
                                 DescribeTopicRequest.newBuilder()
-                                        .setTopic(ApiClient.topic("by-id"))
+                                        .setTopic(TestApiClient.topic("by-id"))
                                         .build())
                         .getTopic();
         var byId = TopicRef.newBuilder().setId(described.getId()).build();

@@ -4,11 +4,12 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
-import dev.weir.metadata.controller.core.CommandOutcome.Refused;
+import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandOutcome.Unknown;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerEffect.Activated;
+import dev.weir.metadata.controller.core.ControllerEffect.Deactivated;
 import dev.weir.metadata.controller.core.ControllerEffect.Propose;
-import dev.weir.metadata.controller.core.ControllerEffect.Renounced;
 import dev.weir.metadata.controller.core.ControllerEffect.Reply;
 import dev.weir.metadata.controller.core.ControllerEvent.BecameLeader;
 import dev.weir.metadata.controller.core.ControllerEvent.CommandReceived;
@@ -20,7 +21,6 @@ import dev.weir.metadata.controller.core.ControllerEvent.ProposalFailed;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamClosed;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamOpened;
 import dev.weir.metadata.controller.core.ControllerEvent.Tick;
-import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
@@ -63,45 +63,45 @@ public final class ActiveController {
         record Activating(long term, long activationId) implements Phase {}
 
         /// The activation applied here, and nothing went wrong since.
-        record Active(long term, Pending pending) implements Phase {}
+        record Active(long term, PendingProposals pending) implements Phase {}
 
         /// An activation was given up; the next one is due.
         record Waiting(long term, long untilMs) implements Phase {}
     }
 
     /// Nothing was decided. Who leads is known to the shell, which adds it.
-    private static final CommandOutcome ELSEWHERE = new NotController(OptionalInt.empty());
+    private static final CommandOutcome NOT_CONTROLLER = new NotController(OptionalInt.empty());
 
-    private static final CommandOutcome LOST =
+    private static final CommandOutcome LEADERSHIP_LOST =
             new Unknown("leadership was lost while it was on its way");
 
     private final ControllerSettings settings;
-    private final ConfigRules configRules;
-    private final BrokerSessions sessions;
-    private final RegistrationGuard guard;
-    private final LogEnds logEnds = new LogEnds();
-    private final FaultyReplicas faults = new FaultyReplicas();
-    private final HeardLeaders heardLeaders = new HeardLeaders();
-    private final LeaderBalance balance = new LeaderBalance();
+    private final ConfigValidator configValidator;
+    private final BrokerHeartbeatManager sessions;
+    private final DuplicateRegistrationGuard guard;
+    private final ReportedLogEnds logEnds = new ReportedLogEnds();
+    private final FaultyReplicaTracker faults = new FaultyReplicaTracker();
+    private final UnconfirmedLeaders unconfirmedLeaders = new UnconfirmedLeaders();
+    private final PreferredLeaderBalancer balancer = new PreferredLeaderBalancer();
     private final ArrayDeque<CommandReceived> waiting = new ArrayDeque<>();
 
     private Phase phase = new Phase.Standby();
     private ClusterImage applied = ClusterImage.EMPTY;
 
     /// Whether something happened that any partition may have to follow.
-    private boolean isUpkeepDue;
+    private boolean isMaintenanceDue;
 
     /// Partitions that changed, and nothing else did: only they may have to follow. With many
     /// partitions a look at all of them for each change is most of what a controller does.
-    private final TreeSet<TopicIdPartition> changed = new TreeSet<>();
+    private final TreeSet<TopicIdPartition> changedPartitions = new TreeSet<>();
 
     /// @param settings times and limits
-    /// @param configRules the keys that exist
-    public ActiveController(ControllerSettings settings, ConfigRules configRules) {
+    /// @param configValidator the keys that exist
+    public ActiveController(ControllerSettings settings, ConfigValidator configValidator) {
         this.settings = settings;
-        this.configRules = configRules;
-        sessions = new BrokerSessions(settings);
-        guard = new RegistrationGuard(settings);
+        this.configValidator = configValidator;
+        sessions = new BrokerHeartbeatManager(settings);
+        guard = new DuplicateRegistrationGuard(settings);
     }
 
     /// Reacts to one event.
@@ -109,36 +109,37 @@ public final class ActiveController {
     /// @param event what happened
     /// @param nowMs monotonic time in milliseconds; never falls
     /// @return what to do, in order
-    public List<ControllerEffect> on(ControllerEvent event, long nowMs) {
+    public List<ControllerEffect> handle(ControllerEvent event, long nowMs) {
         var effects = new ArrayList<ControllerEffect>();
         switch (event) {
-            case BecameLeader(var term, var image) -> lead(term, image, nowMs, effects);
-            case LostLeadership _ -> retire(effects);
-            case EntryApplied entry -> applied(entry, nowMs, effects);
-            case ProposalFailed failed -> failed(failed, nowMs, effects);
+            case BecameLeader(var term, var image) -> onBecameLeader(term, image, nowMs, effects);
+            case LostLeadership _ -> onLostLeadership(effects);
+            case EntryApplied entry -> onEntryApplied(entry, nowMs, effects);
+            case ProposalFailed failed -> onProposalFailed(failed, nowMs, effects);
             case CommandReceived command -> receive(command, effects);
             case StreamOpened(var nodeId, var incarnation) -> {
-                sessions.opened(nodeId, incarnation, nowMs);
-                isUpkeepDue = true;
+                sessions.onStreamOpened(nodeId, incarnation, nowMs);
+                isMaintenanceDue = true;
             }
             case HeartbeatReceived heartbeat -> {
-                guard.heartbeat(heartbeat.nodeId(), heartbeat.incarnation());
-                isUpkeepDue |=
-                        sessions.heard(heartbeat, decided().brokers(), nowMs)
-                                || heardLeaders.areAwaited();
+                guard.onHeartbeat(heartbeat.nodeId(), heartbeat.incarnation());
+                isMaintenanceDue |=
+                        sessions.onHeartbeat(heartbeat, latestImage().brokers(), nowMs)
+                                || unconfirmedLeaders.hasPending();
             }
             case StreamClosed(var nodeId, var incarnation) ->
-                    sessions.closed(nodeId, incarnation, decided().brokers(), nowMs)
+                    sessions.onStreamClosed(nodeId, incarnation, latestImage().brokers(), nowMs)
                             .filter(_ -> !(phase instanceof Phase.Standby))
                             .ifPresent(effects::add);
             case ProbeFinished probe -> {
-                sessions.probed(probe).ifPresent(ended -> connectionRefused(ended, effects));
-                isUpkeepDue = true;
+                sessions.onProbeFinished(probe)
+                        .ifPresent(ended -> onConnectionRefused(ended, effects));
+                isMaintenanceDue = true;
             }
-            case ControllerEvent.Identified result -> identified(result, effects);
+            case ControllerEvent.IdentifyFinished result -> onIdentified(result, effects);
             case Tick _ -> tick(nowMs, effects);
         }
-        upkeep(effects);
+        runMaintenance(effects);
         return effects;
     }
 
@@ -150,7 +151,7 @@ public final class ActiveController {
     /// Returns the brokers that should take over if this controller runs on `nodeId`. The set is
     /// empty unless that node is stuck in garbage collection and others are healthy.
     public SortedSet<Integer> successorsOf(int nodeId) {
-        return sessions.successorsOf(nodeId, decided().brokers());
+        return sessions.successorsOf(nodeId, latestImage().brokers());
     }
 
     /// Returns how long the work of `nodeId` may wait before that broker is slow compared with the
@@ -164,8 +165,9 @@ public final class ActiveController {
         return phase instanceof Phase.Standby;
     }
 
-    private void lead(long term, ClusterImage image, long nowMs, List<ControllerEffect> effects) {
-        drop("leads again", effects);
+    private void onBecameLeader(
+            long term, ClusterImage image, long nowMs, List<ControllerEffect> effects) {
+        abortActivation("leads again", effects);
         applied = image;
         // The shell tells of every open stream again; those that were heard before may be gone.
         sessions.clear();
@@ -173,13 +175,13 @@ public final class ActiveController {
         activate(term, effects);
     }
 
-    private void retire(List<ControllerEffect> effects) {
-        drop("lost leadership", effects);
+    private void onLostLeadership(List<ControllerEffect> effects) {
+        abortActivation("lost leadership", effects);
         phase = new Phase.Standby();
         sessions.clear();
         logEnds.clear();
         faults.clear();
-        changed.clear();
+        changedPartitions.clear();
     }
 
     private void activate(long term, List<ControllerEffect> effects) {
@@ -191,79 +193,79 @@ public final class ActiveController {
 
     /// Gives up the activation. Callers whose proposals are on their way cannot be told what became
     /// of them; those who only wait have changed nothing.
-    private void drop(String reason, List<ControllerEffect> effects) {
+    private void abortActivation(String reason, List<ControllerEffect> effects) {
         if (phase instanceof Phase.Active(_, var pending)) {
-            pending.proposed().forEach(id -> effects.add(new Reply(id, LOST)));
-            pending.undecided().forEach(id -> effects.add(new Reply(id, ELSEWHERE)));
+            pending.proposerIds().forEach(id -> effects.add(new Reply(id, LEADERSHIP_LOST)));
+            pending.attachedIds().forEach(id -> effects.add(new Reply(id, NOT_CONTROLLER)));
         }
-        waiting.forEach(c -> effects.add(new Reply(c.commandId(), ELSEWHERE)));
+        waiting.forEach(c -> effects.add(new Reply(c.commandId(), NOT_CONTROLLER)));
         waiting.clear();
-        guard.clear().forEach(id -> effects.add(new Reply(id, ELSEWHERE)));
+        guard.clear().forEach(id -> effects.add(new Reply(id, NOT_CONTROLLER)));
         if (!(phase instanceof Phase.Standby)) {
-            effects.add(new Renounced(reason));
+            effects.add(new Deactivated(reason));
         }
     }
 
     private void renounce(long term, String reason, long nowMs, List<ControllerEffect> effects) {
-        drop(reason, effects);
+        abortActivation(reason, effects);
         phase = new Phase.Waiting(term, nowMs + settings.reactivateDelayMs());
     }
 
     private void tick(long nowMs, List<ControllerEffect> effects) {
-        var ended = sessions.tick(decided().brokers(), nowMs);
+        var ended = sessions.tick(latestImage().brokers(), nowMs);
         effects.addAll(ended);
-        isUpkeepDue |= !ended.isEmpty();
-        guard.tick(decided().brokers(), sessions.live(decided().brokers()));
+        isMaintenanceDue |= !ended.isEmpty();
+        guard.tick(latestImage().brokers(), sessions.liveBrokers(latestImage().brokers()));
         if (phase instanceof Phase.Waiting(var term, var untilMs) && nowMs >= untilMs) {
             activate(term, effects);
         }
         if (phase instanceof Phase.Active(var term, var pending)
-                && pending.hasRoom()
-                && balance.isDue(pending.image(), nowMs)) {
-            propose(balance.tick(context(pending), nowMs), term, pending, effects);
+                && pending.hasCapacity()
+                && balancer.isDue(pending.image(), nowMs)) {
+            propose(balancer.tick(context(pending), nowMs), term, pending, effects);
         }
     }
 
-    private void applied(EntryApplied entry, long nowMs, List<ControllerEffect> effects) {
+    private void onEntryApplied(EntryApplied entry, long nowMs, List<ControllerEffect> effects) {
         if (entry.result() instanceof Applied(var image, var delta)) {
             applied = image;
-            heardLeaders.applied(image, delta);
-            logEnds.applied(image, delta);
+            unconfirmedLeaders.onApplied(image, delta);
+            logEnds.onApplied(image, delta);
         }
         switch (phase) {
             case Phase.Activating(var term, var activationId) -> {
                 if (entry.term() == term
                         && entry.batch().isActivation()
                         && entry.batch().activationId() == activationId) {
-                    activationApplied(term, entry, nowMs, effects);
+                    onActivationApplied(term, entry, nowMs, effects);
                 }
             }
             case Phase.Active(var term, var pending) ->
-                    proposalApplied(term, pending, entry, nowMs, effects);
+                    onProposalApplied(term, pending, entry, nowMs, effects);
             case Phase.Standby _, Phase.Waiting _ -> {}
         }
     }
 
-    private void activationApplied(
+    private void onActivationApplied(
             long term, EntryApplied entry, long nowMs, List<ControllerEffect> effects) {
         switch (entry.result()) {
             case Skipped(var reason) ->
                     renounce(term, "activation skipped: " + reason, nowMs, effects);
             case Applied(var image, _) -> {
-                phase = new Phase.Active(term, new Pending(image, settings));
+                phase = new Phase.Active(term, new PendingProposals(image, settings));
                 effects.add(new Activated(term, entry.batch().activationId()));
-                heardLeaders.start(image);
-                balance.start(nowMs);
+                unconfirmedLeaders.start(image);
+                balancer.start(nowMs);
                 effects.addAll(sessions.probeUnknown(image.brokers(), nowMs));
-                isUpkeepDue = true;
+                isMaintenanceDue = true;
                 decideWaiting(effects);
             }
         }
     }
 
-    private void proposalApplied(
+    private void onProposalApplied(
             long term,
-            Pending pending,
+            PendingProposals pending,
             EntryApplied entry,
             long nowMs,
             List<ControllerEffect> effects) {
@@ -273,20 +275,21 @@ public final class ActiveController {
                     renounce(term, "proposal skipped: " + reason, nowMs, effects);
             case Skipped _ -> {}
             case Applied _ when isOurs -> {
-                pending.applied(entry.batch().seq())
+                pending.onApplied(entry.batch().seq())
                         .forEach(
-                                answer ->
+                                reply ->
                                         effects.add(
                                                 new Reply(
-                                                        answer.commandId(),
-                                                        answer.outcome(entry.index()))));
+                                                        reply.commandId(),
+                                                        reply.outcome(entry.index()))));
                 decideWaiting(effects);
             }
             case Applied _ -> renounce(term, "another activation applied", nowMs, effects);
         }
     }
 
-    private void failed(ProposalFailed failed, long nowMs, List<ControllerEffect> effects) {
+    private void onProposalFailed(
+            ProposalFailed failed, long nowMs, List<ControllerEffect> effects) {
         switch (phase) {
             case Phase.Activating(var term, var activationId)
                     when failed.activationId() == activationId && failed.seq() == 0 ->
@@ -299,38 +302,44 @@ public final class ActiveController {
         }
     }
 
-    private void connectionRefused(ControllerEffect ended, List<ControllerEffect> effects) {
+    private void onConnectionRefused(ControllerEffect ended, List<ControllerEffect> effects) {
         effects.add(ended);
         if (ended instanceof ControllerEffect.SessionEnded(var nodeId, var incarnation, _)) {
-            guard.connectionRefused(nodeId, incarnation);
+            guard.onConnectionRefused(nodeId, incarnation);
         }
     }
 
     /// Resumes the registration that waited for this probe.
-    private void identified(ControllerEvent.Identified result, List<ControllerEffect> effects) {
-        var brokers = decided().brokers();
+    private void onIdentified(
+            ControllerEvent.IdentifyFinished result, List<ControllerEffect> effects) {
+        var brokers = latestImage().brokers();
         var verdict =
-                guard.probed(result.probeId(), result.occupant(), brokers, sessions.live(brokers));
+                guard.onProbeFinished(
+                        result.probeId(),
+                        result.occupant(),
+                        brokers,
+                        sessions.liveBrokers(brokers));
         if (verdict.isEmpty()) {
             return;
         }
         switch (verdict.get()) {
-            case RegistrationGuard.Verdict.Admit(var received) -> receive(received, effects);
-            case RegistrationGuard.Verdict.Retry(var id, var refusal) ->
-                    effects.add(new Reply(id, new Refused(refusal, applied.offset())));
-            case RegistrationGuard.Verdict.Reject(var id, var nodeId, var refusal) -> {
-                effects.add(new ControllerEffect.RegistrationRejected(nodeId, refusal));
-                effects.add(new Reply(id, new Refused(refusal, applied.offset())));
+            case DuplicateRegistrationGuard.Verdict.Admit(var received) ->
+                    receive(received, effects);
+            case DuplicateRegistrationGuard.Verdict.Retry(var id, var rejection) ->
+                    effects.add(new Reply(id, new Rejected(rejection, applied.offset())));
+            case DuplicateRegistrationGuard.Verdict.Reject(var id, var nodeId, var rejection) -> {
+                effects.add(new ControllerEffect.RegistrationRejected(nodeId, rejection));
+                effects.add(new Reply(id, new Rejected(rejection, applied.offset())));
             }
         }
     }
 
     private void receive(CommandReceived command, List<ControllerEffect> effects) {
         switch (phase) {
-            case Phase.Standby _ -> effects.add(new Reply(command.commandId(), ELSEWHERE));
+            case Phase.Standby _ -> effects.add(new Reply(command.commandId(), NOT_CONTROLLER));
             case Phase.Activating _, Phase.Waiting _ -> enqueue(command, effects);
             case Phase.Active(var term, var pending) -> {
-                if (waiting.isEmpty() && pending.hasRoom()) {
+                if (waiting.isEmpty() && pending.hasCapacity()) {
                     decide(command, term, pending, effects);
                 } else {
                     enqueue(command, effects);
@@ -340,63 +349,79 @@ public final class ActiveController {
     }
 
     private void enqueue(CommandReceived command, List<ControllerEffect> effects) {
-        if (waiting.size() < settings.waitingCommandsMax()) {
+        if (waiting.size() < settings.maxWaitingCommands()) {
             waiting.add(command);
         } else {
-            var refusal = new Refusal(Code.BUSY, "too many commands wait for the controller");
-            effects.add(new Reply(command.commandId(), new Refused(refusal, applied.offset())));
+            var rejection =
+                    new CommandRejection(Code.BUSY, "too many commands wait for the controller");
+            effects.add(new Reply(command.commandId(), new Rejected(rejection, applied.offset())));
         }
     }
 
     private void decideWaiting(List<ControllerEffect> effects) {
         while (phase instanceof Phase.Active(var term, var pending)
                 && !waiting.isEmpty()
-                && pending.hasRoom()) {
+                && pending.hasCapacity()) {
             decide(waiting.remove(), term, pending, effects);
         }
     }
 
     private void decide(
-            CommandReceived received, long term, Pending pending, List<ControllerEffect> effects) {
+            CommandReceived received,
+            long term,
+            PendingProposals pending,
+            List<ControllerEffect> effects) {
         var context = context(pending);
-        var held = guard.intercept(received, context.image().brokers(), context.streams());
-        if (held.isPresent()) {
-            effects.add(held.get());
+        var interception =
+                guard.intercept(received, context.image().brokers(), context.connectedBrokers());
+        if (interception.isPresent()) {
+            effects.add(interception.get());
             return;
         }
         var id = received.commandId();
-        switch (CommandDecider.decide(received.command(), context)) {
-            case Decision.Refuse(var refusal) ->
-                    answer(id, new Pending.Answer.Refuse(id, refusal), pending, effects);
-            case Decision.Accept(var records, var result) when records.isEmpty() -> {
+        switch (CommandDispatcher.decide(received.command(), context)) {
+            case ControllerDecision.Reject(var rejection) ->
+                    reply(
+                            id,
+                            new PendingProposals.DeferredReply.Reject(id, rejection),
+                            pending,
+                            effects);
+            case ControllerDecision.Accept(var records, var result) when records.isEmpty() -> {
                 switch (received.command()) {
                     case ControllerCommand.ReportLogEnds report -> {
-                        LogEndReport.keep(report, context);
-                        isUpkeepDue = true;
+                        LogEndReportDecider.record(report, context);
+                        isMaintenanceDue = true;
                     }
                     case ControllerCommand.ReportFaultyReplicas report ->
-                            isUpkeepDue |= faults.put(report);
+                            isMaintenanceDue |= faults.put(report);
                     default -> {
                         // It changed nothing.
                     }
                 }
-                answer(id, new Pending.Answer.Commit(id, result), pending, effects);
+                reply(id, new PendingProposals.DeferredReply.Commit(id, result), pending, effects);
             }
-            case Decision.Accept(var records, var result) -> {
-                var batch = pending.next(records, received.command().orderedBy());
+            case ControllerDecision.Accept(var records, var result) -> {
+                var batch = pending.nextBatch(records, received.command().requestedBy());
                 var encoded = MetadataBatchCodec.encode(batch);
-                if (encoded.length > MetadataBatch.BYTES_MAX) {
-                    var refusal =
-                            new Refusal(
+                if (encoded.length > MetadataBatch.MAX_BYTES) {
+                    var rejection =
+                            new CommandRejection(
                                     Code.LIMIT_EXCEEDED,
                                     "the change takes "
                                             + encoded.length
                                             + " bytes, more than one batch holds");
-                    answer(id, new Pending.Answer.Refuse(id, refusal), pending, effects);
+                    reply(
+                            id,
+                            new PendingProposals.DeferredReply.Reject(id, rejection),
+                            pending,
+                            effects);
                 } else {
-                    pending.propose(batch, encoded.length, new Pending.Answer.Commit(id, result));
+                    pending.propose(
+                            batch,
+                            encoded.length,
+                            new PendingProposals.DeferredReply.Commit(id, result));
                     effects.add(new Propose(term, batch, encoded));
-                    changed(records);
+                    markChanged(records);
                 }
             }
         }
@@ -404,47 +429,48 @@ public final class ActiveController {
 
     /// An answer that proposes nothing rests on the pending image all the same: it waits for what
     /// is in flight.
-    private void answer(
+    private void reply(
             long commandId,
-            Pending.Answer answer,
-            Pending pending,
+            PendingProposals.DeferredReply reply,
+            PendingProposals pending,
             List<ControllerEffect> effects) {
-        if (!pending.attach(answer)) {
-            effects.add(new Reply(commandId, answer.outcome(applied.offset())));
+        if (!pending.attach(reply)) {
+            effects.add(new Reply(commandId, reply.outcome(applied.offset())));
         }
     }
 
-    private void changed(List<MetadataRecord> records) {
+    private void markChanged(List<MetadataRecord> records) {
         for (var record : records) {
-            if (record instanceof PartitionChanged of) {
-                changed.add(new TopicIdPartition(of.topicId(), of.partition()));
+            if (record instanceof PartitionChanged change) {
+                changedPartitions.add(new TopicIdPartition(change.topicId(), change.partition()));
             } else {
-                isUpkeepDue = true;
+                isMaintenanceDue = true;
             }
         }
-        isUpkeepDue |= heardLeaders.areAwaited();
+        isMaintenanceDue |= unconfirmedLeaders.hasPending();
     }
 
     /// Proposes what the controller decides by itself, as long as there is something and room.
-    private void upkeep(List<ControllerEffect> effects) {
-        while ((isUpkeepDue || !changed.isEmpty())
+    private void runMaintenance(List<ControllerEffect> effects) {
+        while ((isMaintenanceDue || !changedPartitions.isEmpty())
                 && phase instanceof Phase.Active(var term, var pending)
-                && pending.hasRoom()) {
+                && pending.hasCapacity()) {
             var context = context(pending);
             List<MetadataRecord> records =
-                    isUpkeepDue
-                            ? Upkeep.next(
+                    isMaintenanceDue
+                            ? ControllerMaintenance.nextBatch(
                                     context,
-                                    sessions.ended(context.image().brokers()),
-                                    heardLeaders.heard(context.image(), sessions))
-                            : Upkeep.repairs(context, changed);
-            changed.clear();
+                                    sessions.expiredBrokers(context.image().brokers()),
+                                    unconfirmedLeaders.confirmedPartitions(
+                                            context.image(), sessions))
+                            : ControllerMaintenance.reconcilePartitions(context, changedPartitions);
+            changedPartitions.clear();
             if (records.isEmpty()) {
-                isUpkeepDue = false;
+                isMaintenanceDue = false;
                 return;
             }
             propose(records, term, pending, effects);
-            changed(records);
+            markChanged(records);
         }
     }
 
@@ -452,14 +478,14 @@ public final class ActiveController {
     private static void propose(
             List<MetadataRecord> records,
             long term,
-            Pending pending,
+            PendingProposals pending,
             List<ControllerEffect> effects) {
         if (records.isEmpty()) {
             return;
         }
-        var batch = pending.next(records, Optional.empty());
+        var batch = pending.nextBatch(records, Optional.empty());
         var encoded = MetadataBatchCodec.encode(batch);
-        if (encoded.length > MetadataBatch.BYTES_MAX) {
+        if (encoded.length > MetadataBatch.MAX_BYTES) {
             throw new IllegalStateException(
                     records.size() + " records of upkeep take " + encoded.length + " bytes");
         }
@@ -467,20 +493,20 @@ public final class ActiveController {
         effects.add(new Propose(term, batch, encoded));
     }
 
-    private DecisionContext context(Pending pending) {
+    private DecisionContext context(PendingProposals pending) {
         var image = pending.image();
         return new DecisionContext(
                 image,
-                sessions.live(image.brokers()),
-                sessions.unfit(image.brokers()),
+                sessions.liveBrokers(image.brokers()),
+                sessions.unfitBrokers(image.brokers()),
                 logEnds,
                 faults,
                 settings,
-                configRules);
+                configValidator);
     }
 
     /// The newest image that this node knows: the pending one while it decides.
-    private ClusterImage decided() {
+    private ClusterImage latestImage() {
         return phase instanceof Phase.Active(_, var pending) ? pending.image() : applied;
     }
 }

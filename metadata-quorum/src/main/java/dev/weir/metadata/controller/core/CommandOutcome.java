@@ -13,11 +13,12 @@ public sealed interface CommandOutcome {
     /// @param metadataOffset an image at least this new shows the effect
     record Committed(CommandResult result, long metadataOffset) implements CommandOutcome {}
 
-    /// Refused; nothing changed. [Refusal.Code#BUSY] also where a queue on the way is full.
+    /// Refused; nothing changed. [CommandRejection.Code#BUSY] also where a queue on the way is
+    /// full.
     ///
-    /// @param refusal why
+    /// @param rejection why
     /// @param metadataOffset an image at least this new shows the reason
-    record Refused(Refusal refusal, long metadataOffset) implements CommandOutcome {}
+    record Rejected(CommandRejection rejection, long metadataOffset) implements CommandOutcome {}
 
     /// No active controller here; nothing changed. Retry, at the hinted node if there is one.
     ///

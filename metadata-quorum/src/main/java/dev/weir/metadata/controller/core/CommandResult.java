@@ -21,14 +21,15 @@ public sealed interface CommandResult {
     /// @param name the topic's name
     /// @param firstPartition the first of the new partitions
     /// @param partitions the new partitions' states, from `firstPartition` up
-    record TopicMade(UUID topicId, String name, int firstPartition, List<PartitionState> partitions)
+    record TopicCreatedOrAltered(
+            UUID topicId, String name, int firstPartition, List<PartitionState> partitions)
             implements CommandResult {}
 
     /// A topic was deleted.
     ///
     /// @param topicId the id it had
     /// @param name the name it had
-    record TopicGone(UUID topicId, String name) implements CommandResult {}
+    record TopicRemoved(UUID topicId, String name) implements CommandResult {}
 
     /// The current registration of a node.
     ///
@@ -55,8 +56,8 @@ public sealed interface CommandResult {
 
     /// A broker may stop once nothing is left.
     ///
-    /// @param leadershipsLeft partitions that it still leads because nobody else can
-    record ShutdownProgress(int leadershipsLeft) implements CommandResult {}
+    /// @param remainingLeaderships partitions that it still leads because nobody else can
+    record ShutdownProgress(int remainingLeaderships) implements CommandResult {}
 
     /// A block of producer ids that nobody else has.
     ///
@@ -67,12 +68,12 @@ public sealed interface CommandResult {
     /// A partition after the accepted change.
     ///
     /// @param state its state
-    record PartitionNow(PartitionState state) implements CommandResult {}
+    record PartitionUpdated(PartitionState state) implements CommandResult {}
 
     /// The outcome of an ordered election.
     ///
     /// @param changed partitions that have another leader now; the others could not change
-    record Elected(SortedSet<TopicIdPartition> changed) implements CommandResult {}
+    record LeadersElected(SortedSet<TopicIdPartition> changed) implements CommandResult {}
 
     /// Records are deleted.
     ///
@@ -83,10 +84,10 @@ public sealed interface CommandResult {
     /// Who votes in the quorum after the change.
     ///
     /// @param voters by node id
-    record VotersNow(List<QuorumVoter> voters) implements CommandResult {
+    record VotersUpdated(List<QuorumVoter> voters) implements CommandResult {
 
         /// Copies the list.
-        public VotersNow {
+        public VotersUpdated {
             voters = List.copyOf(voters);
         }
     }

@@ -4,9 +4,9 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.name.ConfigScope;
-import dev.weir.metadata.name.Endpoint;
-import dev.weir.metadata.record.Author;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.List;
@@ -19,16 +19,17 @@ import java.util.UUID;
 /// Something the active controller is asked to decide. Random ids come with the command, so that
 /// the decision itself is deterministic.
 ///
-/// A new one needs its record here, a case in [CommandDecider], its message in `controller.proto`
-/// and its bytes in `CommandCodec`. What is forgotten does not compile, or fails in `CodecTest`.
+/// A new one needs its record here, a case in [CommandDispatcher], its message in
+/// `controller.proto` and its bytes in `CommandCodec`. What is forgotten does not compile, or fails
+/// in `CommandCodecTest`.
 public sealed interface ControllerCommand {
 
     /// Whether it does no harm when it is carried out twice: questions, and reports that say the
     /// same thing however often they are made. Others are not sent again once they may have been
     /// carried out.
-    default boolean isRepeatable() {
+    default boolean isIdempotent() {
         return switch (this) {
-            case AskRegistration _,
+            case GetRegistration _,
                     AddVoter _,
                     StartShutdown _,
                     AllocateProducerIds _,
@@ -41,13 +42,13 @@ public sealed interface ControllerCommand {
             case CreateTopic create -> create.validateOnly();
             case AlterTopic alter -> alter.validateOnly();
             case AlterConfigs alter -> alter.validateOnly();
-            case Ordered(var command, _) -> command.isRepeatable();
+            case Attributed(var command, _) -> command.isIdempotent();
             case DeleteTopic _,
                     RegisterBroker _,
                     UnregisterBroker _,
                     AlterPartition _,
                     ConfirmFsync _,
-                    ReportLackingLeader _,
+                    ReportIncompleteLeader _,
                     ElectLeaders _,
                     RemoveVoter _ ->
                     false;
@@ -57,22 +58,23 @@ public sealed interface ControllerCommand {
     /// A command that somebody asked for: the change names them.
     ///
     /// @param command none of its kind, and no [VoterCommand]
-    record Ordered(ControllerCommand command, Author author) implements ControllerCommand {
+    record Attributed(ControllerCommand command, MetadataChangeAuthor author)
+            implements ControllerCommand {
 
         /// Refuses what no metadata record comes of.
-        public Ordered {
-            if (command instanceof Ordered || command instanceof VoterCommand) {
+        public Attributed {
+            if (command instanceof Attributed || command instanceof VoterCommand) {
                 throw new IllegalArgumentException("not to be ordered: " + command);
             }
         }
     }
 
     /// Who asked for it; empty: a node, for itself.
-    default Optional<Author> orderedBy() {
-        return this instanceof Ordered(_, var author) ? Optional.of(author) : Optional.empty();
+    default Optional<MetadataChangeAuthor> requestedBy() {
+        return this instanceof Attributed(_, var author) ? Optional.of(author) : Optional.empty();
     }
 
-    /// Creates a topic; answered by [CommandResult.TopicMade].
+    /// Creates a topic; answered by [CommandResult.TopicCreatedOrAltered].
     ///
     /// @param topicId a fresh random id
     /// @param name the topic's name, checked here
@@ -91,13 +93,14 @@ public sealed interface ControllerCommand {
             boolean isInternal)
             implements ControllerCommand {}
 
-    /// Deletes a topic; answered by [CommandResult.TopicGone].
+    /// Deletes a topic; answered by [CommandResult.TopicRemoved].
     ///
     /// @param topic which one
     record DeleteTopic(TopicRef topic) implements ControllerCommand {}
 
     /// Adds partitions to a topic and changes its configuration, all or nothing; answered by
-    /// [CommandResult.TopicMade]. With more partitions, keys map elsewhere from then on.
+    /// [CommandResult.TopicCreatedOrAltered]. With more partitions, keys map elsewhere from then
+    /// on.
     ///
     /// @param topic which one
     /// @param totalPartitions partitions afterwards, not fewer than now; empty to leave the count
@@ -123,14 +126,14 @@ public sealed interface ControllerCommand {
     /// [CommandResult.CurrentRegistration].
     ///
     /// @param nodeId the node
-    record AskRegistration(int nodeId) implements ControllerCommand {}
+    record GetRegistration(int nodeId) implements ControllerCommand {}
 
     /// Registers a broker process; answered by [CommandResult.Registered]. The broker stays fenced
     /// until its heartbeat stream is up.
     ///
     /// @param nodeId the node's id, from its identity on disk
     /// @param incarnation random, new at every start of the process
-    /// @param replacesRegistration number that [AskRegistration] told this incarnation; 0 for none
+    /// @param replacesRegistration number that [GetRegistration] told this incarnation; 0 for none
     /// @param clientEndpoint where clients reach it
     /// @param internalEndpoint where other nodes reach it
     /// @param rack failure domain; empty if none
@@ -141,10 +144,10 @@ public sealed interface ControllerCommand {
     ///   confirmed, so that the page cache is intact
     /// @param unprovenDirectories those of the directories that an I/O error had stopped, and that
     ///   an operator gave back: what they hold above their recovery points may not be on the disk
-    /// @param directoryUsers processes of which one was the last to register with the directories,
-    ///   this one included, as the directories have it: if another one was, they are older copies.
-    ///   Empty: they cannot tell
-    /// @param olderDirectories those of the directories that an earlier process had to do without,
+    /// @param lastIncarnations processes of which one was the last to register with the
+    ///   directories, this one included, as the directories have it: if another one was, they are
+    ///   older copies. Empty: they cannot tell
+    /// @param staleDirectories those of the directories that an earlier process had to do without,
     ///   or that are copies from before it
     /// @param offlineDirectories those of the directories that this process has to do without
     record RegisterBroker(
@@ -159,8 +162,8 @@ public sealed interface ControllerCommand {
             int weirVersionMax,
             boolean isSameBoot,
             List<UUID> unprovenDirectories,
-            List<UUID> directoryUsers,
-            List<UUID> olderDirectories,
+            List<UUID> lastIncarnations,
+            List<UUID> staleDirectories,
             List<UUID> offlineDirectories)
             implements ControllerCommand {
 
@@ -168,8 +171,8 @@ public sealed interface ControllerCommand {
         public RegisterBroker {
             directories = List.copyOf(directories);
             unprovenDirectories = List.copyOf(unprovenDirectories);
-            directoryUsers = List.copyOf(directoryUsers);
-            olderDirectories = List.copyOf(olderDirectories);
+            lastIncarnations = List.copyOf(lastIncarnations);
+            staleDirectories = List.copyOf(staleDirectories);
             offlineDirectories = List.copyOf(offlineDirectories);
             if (nodeId < 1 || directories.isEmpty()) {
                 throw new IllegalArgumentException(
@@ -229,8 +232,8 @@ public sealed interface ControllerCommand {
                     weirVersionMax,
                     isSameBoot,
                     unproven,
-                    directoryUsers,
-                    olderDirectories,
+                    lastIncarnations,
+                    staleDirectories,
                     offlineDirectories);
         }
     }
@@ -254,7 +257,7 @@ public sealed interface ControllerCommand {
     /// @param incarnation the asking process
     record AllocateProducerIds(int nodeId, UUID incarnation) implements ControllerCommand {}
 
-    /// A leader changes its partition's ISR; answered by [CommandResult.PartitionNow].
+    /// A leader changes its partition's ISR; answered by [CommandResult.PartitionUpdated].
     ///
     /// @param partition which one
     /// @param leaderId the asking leader
@@ -272,7 +275,7 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     /// A leader proves that all members are durable to its log end after a change to
-    /// `durability=fsync`; answered by [CommandResult.PartitionNow].
+    /// `durability=fsync`; answered by [CommandResult.PartitionUpdated].
     ///
     /// @param partition which one
     /// @param leaderId the asking leader
@@ -290,13 +293,13 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     /// A follower tells that its leader lacks records which it knows to be committed, though no
-    /// unclean election explains it; answered by [CommandResult.PartitionNow].
+    /// unclean election explains it; answered by [CommandResult.PartitionUpdated].
     ///
     /// @param partition which one
     /// @param nodeId the asking follower
     /// @param incarnation the asking process
     /// @param leaderEpoch the epoch of the leader that lacks them
-    record ReportLackingLeader(
+    record ReportIncompleteLeader(
             TopicIdPartition partition, int nodeId, UUID incarnation, int leaderEpoch)
             implements ControllerCommand {}
 
@@ -325,7 +328,7 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     /// Gives partitions back to their preferred leaders, or orders an unclean election; answered by
-    /// [CommandResult.Elected].
+    /// [CommandResult.LeadersElected].
     ///
     /// @param partitions which ones
     /// @param kind what may lead
@@ -366,7 +369,7 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     /// A change of who votes in the quorum. It is carried out on the quorum's own log, not by
-    /// records: the core never decides it. Answered by [CommandResult.VotersNow].
+    /// records: the core never decides it. Answered by [CommandResult.VotersUpdated].
     sealed interface VoterCommand extends ControllerCommand {}
 
     /// Adds a voter, which runs and waits to be added; it catches up first. Adding one that is

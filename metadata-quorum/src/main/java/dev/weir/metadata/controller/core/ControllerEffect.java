@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.name.Endpoint;
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.MetadataBatch;
 
 import java.util.Arrays;
@@ -53,7 +53,7 @@ public sealed interface ControllerEffect {
     /// The activation was given up; another follows while the node leads. For the log and metrics.
     ///
     /// @param reason why
-    record Renounced(String reason) implements ControllerEffect {}
+    record Deactivated(String reason) implements ControllerEffect {}
 
     /// Try to connect to a broker and tell what happened as [ControllerEvent.ProbeFinished].
     ///
@@ -76,12 +76,12 @@ public sealed interface ControllerEffect {
             /// Its stream ended and nothing listens where it listened.
             REFUSED,
             /// Nothing was heard of it for the session timeout.
-            SILENT
+            TIMED_OUT
         }
     }
 
-    /// Ask an endpoint which broker process listens there. Exactly one [ControllerEvent.Identified]
-    /// must follow, within seconds.
+    /// Ask an endpoint which broker process listens there. Exactly one
+    /// [ControllerEvent.IdentifyFinished] must follow, within seconds.
     ///
     /// @param probeId identifies the result
     /// @param endpoint the internal endpoint of a registered broker
@@ -91,5 +91,6 @@ public sealed interface ControllerEffect {
     /// one of its addresses.
     ///
     /// @param nodeId the node id that the rejected process has
-    record RegistrationRejected(int nodeId, Refusal refusal) implements ControllerEffect {}
+    record RegistrationRejected(int nodeId, CommandRejection rejection)
+            implements ControllerEffect {}
 }

@@ -54,8 +54,8 @@ public sealed interface ControllerEvent {
     ///
     /// @param nodeId the broker
     /// @param incarnation the process
-    /// @param beat what the broker says
-    record HeartbeatReceived(int nodeId, UUID incarnation, Heartbeat beat)
+    /// @param heartbeat what the broker says
+    record HeartbeatReceived(int nodeId, UUID incarnation, Heartbeat heartbeat)
             implements ControllerEvent {}
 
     /// A heartbeat stream ended, for whatever reason.
@@ -74,7 +74,8 @@ public sealed interface ControllerEvent {
     /// The result of a [ControllerEffect.Identify].
     ///
     /// @param probeId as in the effect
-    record Identified(long probeId, EndpointOccupant occupant) implements ControllerEvent {}
+    record IdentifyFinished(long probeId, IdentityProbeResult occupant)
+            implements ControllerEvent {}
 
     /// The periodic timer, every [ControllerSettings#tickMs] unless the node is in standby.
     record Tick() implements ControllerEvent {}

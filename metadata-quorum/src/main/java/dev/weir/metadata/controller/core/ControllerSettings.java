@@ -6,22 +6,22 @@ package dev.weir.metadata.controller.core;
 /// @param sessionTimeoutMs a broker silent for longer is fenced
 /// @param tickMs how often [ControllerEvent.Tick] is due; a later one is the controller's own pause
 /// @param reactivateDelayMs wait between a renounced activation and the next
-/// @param inFlightBatchesMax proposals whose outcome is open
-/// @param inFlightBytesMax their bytes
-/// @param waitingCommandsMax commands that wait for the activation or for room in flight
+/// @param maxInFlightBatches proposals whose outcome is open
+/// @param maxInFlightBytes their bytes
+/// @param maxWaitingCommands commands that wait for the activation or for room in flight
 /// @param defaultPartitions partition count of a topic that names none
-/// @param partitionsPerBatchMax partitions that one command may create
-/// @param replicasPerBrokerMax replicas that one broker may hold
+/// @param maxPartitionsPerBatch partitions that one command may create
+/// @param maxReplicasPerBroker replicas that one broker may hold
 public record ControllerSettings(
         long sessionTimeoutMs,
         long tickMs,
         long reactivateDelayMs,
-        int inFlightBatchesMax,
-        int inFlightBytesMax,
-        int waitingCommandsMax,
+        int maxInFlightBatches,
+        int maxInFlightBytes,
+        int maxWaitingCommands,
         int defaultPartitions,
-        int partitionsPerBatchMax,
-        int replicasPerBrokerMax) {
+        int maxPartitionsPerBatch,
+        int maxReplicasPerBroker) {
 
     /// What we ship.
     public static final ControllerSettings DEFAULT =

@@ -6,16 +6,16 @@ package dev.weir.metadata.controller.core;
 /// @param metadataOffset offset of the image that it acts on
 /// @param oldestWorkMs age of its oldest unfinished flush or turn, measured through its worker
 ///   pool; 0 if there is none
-/// @param isClockDoubted whether its clock cannot be right: as a leader it would refuse records for
-///   their time, or stamp them with a wrong one
-/// @param deafMs for how long it has taken in nothing that comes on some of its connections: a disk
-///   that hangs holds up their thread
+/// @param isClockUnreliable whether its clock cannot be right: as a leader it would refuse records
+///   for their time, or stamp them with a wrong one
+/// @param networkStallMs for how long it has taken in nothing that comes on some of its
+///   connections: a disk that hangs holds up their thread
 /// @param gcPressure how much of its time it spends in garbage collection pauses
 public record Heartbeat(
         long metadataOffset,
         long oldestWorkMs,
-        boolean isClockDoubted,
-        long deafMs,
+        boolean isClockUnreliable,
+        long networkStallMs,
         GcPressure gcPressure) {
 
     /// Of a broker that hears, and whose clock is right.

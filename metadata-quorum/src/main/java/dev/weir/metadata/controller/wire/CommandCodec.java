@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.wire;
 
-import static dev.weir.metadata.codec.ProtoValues.bytes;
-import static dev.weir.metadata.codec.ProtoValues.id;
-import static dev.weir.metadata.codec.ProtoValues.ids;
-import static dev.weir.metadata.codec.ProtoValues.natural;
-import static dev.weir.metadata.codec.ProtoValues.node;
-import static dev.weir.metadata.codec.ProtoValues.partition;
-import static dev.weir.metadata.codec.ProtoValues.partitions;
-import static dev.weir.metadata.codec.ProtoValues.proto;
+import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
+import static dev.weir.metadata.codec.MetadataProtoConverter.id;
+import static dev.weir.metadata.codec.MetadataProtoConverter.ids;
+import static dev.weir.metadata.codec.MetadataProtoConverter.node;
+import static dev.weir.metadata.codec.MetadataProtoConverter.nonNegative;
+import static dev.weir.metadata.codec.MetadataProtoConverter.partition;
+import static dev.weir.metadata.codec.MetadataProtoConverter.partitions;
+import static dev.weir.metadata.codec.MetadataProtoConverter.proto;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
@@ -20,7 +20,7 @@ import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.AuthorCodec;
-import dev.weir.metadata.codec.ProtoValues;
+import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ReplicaFault;
@@ -71,7 +71,7 @@ public final class CommandCodec {
             }
             var command = command(message);
             return message.hasAuthor()
-                    ? new ControllerCommand.Ordered(
+                    ? new ControllerCommand.Attributed(
                             command, AuthorCodec.decode(message.getAuthor()))
                     : command;
         } catch (InvalidProtocolBufferException | MalformedMetadataException e) {
@@ -82,15 +82,17 @@ public final class CommandCodec {
     private static Command.Builder message(ControllerCommand command) {
         var message = Command.newBuilder();
         return switch (command) {
-            case ControllerCommand.Ordered(var ordered, var author) ->
-                    message(ordered).setAuthor(AuthorCodec.encode(author));
-            case ControllerCommand.CreateTopic c -> message.setCreateTopic(TopicCommands.create(c));
+            case ControllerCommand.Attributed(var inner, var author) ->
+                    message(inner).setAuthor(AuthorCodec.encode(author));
+            case ControllerCommand.CreateTopic c ->
+                    message.setCreateTopic(TopicCommandCodec.create(c));
             case ControllerCommand.DeleteTopic(var topic) ->
-                    message.setDeleteTopic(TopicCommands.topic(topic));
-            case ControllerCommand.AlterTopic c -> message.setAlterTopic(TopicCommands.alter(c));
+                    message.setDeleteTopic(TopicCommandCodec.topic(topic));
+            case ControllerCommand.AlterTopic c ->
+                    message.setAlterTopic(TopicCommandCodec.alter(c));
             case ControllerCommand.AlterConfigs c ->
-                    message.setAlterConfigs(TopicCommands.configs(c));
-            case ControllerCommand.AskRegistration(var node) -> message.setQueryRegistration(node);
+                    message.setAlterConfigs(TopicCommandCodec.configs(c));
+            case ControllerCommand.GetRegistration(var node) -> message.setQueryRegistration(node);
             case ControllerCommand.RegisterBroker c -> message.setRegisterBroker(register(c));
             case ControllerCommand.UnregisterBroker(var node) -> message.setUnregisterBroker(node);
             case ControllerCommand.StartShutdown(var node, var incarnation) ->
@@ -99,8 +101,8 @@ public final class CommandCodec {
                     message.setAllocateProducerIds(process(node, incarnation));
             case ControllerCommand.AlterPartition c -> message.setAlterPartition(isr(c));
             case ControllerCommand.ConfirmFsync c -> message.setConfirmFsync(fsync(c));
-            case ControllerCommand.ReportLackingLeader c ->
-                    message.setReportIncompleteLeader(lacking(c));
+            case ControllerCommand.ReportIncompleteLeader c ->
+                    message.setReportIncompleteLeader(incompleteLeader(c));
             case ControllerCommand.ReportLogEnds c -> message.setReportLogEnds(ends(c));
             case ControllerCommand.ReportFaultyReplicas c ->
                     message.setReportFaultyReplicas(faults(c));
@@ -111,7 +113,7 @@ public final class CommandCodec {
                                     .setKind(kind.name())
                                     .setSalvagedNodeId(salvagedNode.orElse(0)));
             case ControllerCommand.ReportFileConfigs c ->
-                    message.setReportFileConfigs(TopicCommands.fileConfigs(c));
+                    message.setReportFileConfigs(TopicCommandCodec.fileConfigs(c));
             case ControllerCommand.DeleteRecords c -> message.setDeleteRecords(deletion(c));
             case ControllerCommand.ReportFailedDirectory(var node, var process, var directory) ->
                     message.setReportFailedDirectory(
@@ -129,14 +131,14 @@ public final class CommandCodec {
 
     private static ControllerCommand command(Command message) {
         return switch (message.getCommandCase()) {
-            case CREATE_TOPIC -> TopicCommands.create(message.getCreateTopic());
+            case CREATE_TOPIC -> TopicCommandCodec.create(message.getCreateTopic());
             case DELETE_TOPIC ->
                     new ControllerCommand.DeleteTopic(
-                            TopicCommands.topic(message.getDeleteTopic()));
-            case ALTER_TOPIC -> TopicCommands.alter(message.getAlterTopic());
-            case ALTER_CONFIGS -> TopicCommands.configs(message.getAlterConfigs());
+                            TopicCommandCodec.topic(message.getDeleteTopic()));
+            case ALTER_TOPIC -> TopicCommandCodec.alter(message.getAlterTopic());
+            case ALTER_CONFIGS -> TopicCommandCodec.configs(message.getAlterConfigs());
             case QUERY_REGISTRATION ->
-                    new ControllerCommand.AskRegistration(node(message.getQueryRegistration()));
+                    new ControllerCommand.GetRegistration(node(message.getQueryRegistration()));
             case REGISTER_BROKER -> register(message.getRegisterBroker());
             case UNREGISTER_BROKER ->
                     new ControllerCommand.UnregisterBroker(node(message.getUnregisterBroker()));
@@ -150,18 +152,19 @@ public final class CommandCodec {
                             incarnation(message.getAllocateProducerIds()));
             case ALTER_PARTITION -> isr(message.getAlterPartition());
             case CONFIRM_FSYNC -> fsync(message.getConfirmFsync());
-            case REPORT_INCOMPLETE_LEADER -> lacking(message.getReportIncompleteLeader());
+            case REPORT_INCOMPLETE_LEADER -> incompleteLeader(message.getReportIncompleteLeader());
             case REPORT_LOG_ENDS -> ends(message.getReportLogEnds());
             case REPORT_FAULTY_REPLICAS -> faults(message.getReportFaultyReplicas());
             case ELECT_LEADERS ->
                     new ControllerCommand.ElectLeaders(
                             partitions(message.getElectLeaders().getPartitionsList()),
-                            known(ElectionKind.class, message.getElectLeaders().getKind()),
+                            parseEnum(ElectionKind.class, message.getElectLeaders().getKind()),
                             message.getElectLeaders().getSalvagedNodeId() == 0
                                     ? OptionalInt.empty()
                                     : OptionalInt.of(
                                             node(message.getElectLeaders().getSalvagedNodeId())));
-            case REPORT_FILE_CONFIGS -> TopicCommands.fileConfigs(message.getReportFileConfigs());
+            case REPORT_FILE_CONFIGS ->
+                    TopicCommandCodec.fileConfigs(message.getReportFileConfigs());
             case DELETE_RECORDS -> deletion(message.getDeleteRecords());
             case REPORT_FAILED_DIRECTORY ->
                     new ControllerCommand.ReportFailedDirectory(
@@ -169,7 +172,8 @@ public final class CommandCodec {
                             incarnation(message.getReportFailedDirectory().getBroker()),
                             id(message.getReportFailedDirectory().getDirectoryId()));
             case ADD_VOTER ->
-                    new ControllerCommand.AddVoter(ProtoValues.voter(message.getAddVoter()));
+                    new ControllerCommand.AddVoter(
+                            MetadataProtoConverter.voter(message.getAddVoter()));
             case REMOVE_VOTER ->
                     new ControllerCommand.RemoveVoter(
                             node(message.getRemoveVoter().getNodeId()),
@@ -193,7 +197,7 @@ public final class CommandCodec {
         return id(process.getIncarnation());
     }
 
-    private static <E extends Enum<E>> E known(Class<E> type, String name) {
+    private static <E extends Enum<E>> E parseEnum(Class<E> type, String name) {
         try {
             return Enum.valueOf(type, name);
         } catch (IllegalArgumentException e) {
@@ -214,8 +218,8 @@ public final class CommandCodec {
                         .setWeirVersionMax(command.weirVersionMax())
                         .setSameBoot(command.isSameBoot())
                         .setUnprovenDirectories(bytes(command.unprovenDirectories()))
-                        .setDirectoryUsers(bytes(command.directoryUsers()))
-                        .setOlderDirectories(bytes(command.olderDirectories()))
+                        .setDirectoryUsers(bytes(command.lastIncarnations()))
+                        .setOlderDirectories(bytes(command.staleDirectories()))
                         .setOfflineDirectories(bytes(command.offlineDirectories()));
         command.rack().ifPresent(message::setRack);
         return message.build();
@@ -225,13 +229,13 @@ public final class CommandCodec {
         return new ControllerCommand.RegisterBroker(
                 nodeId(message.getBroker()),
                 incarnation(message.getBroker()),
-                natural(message.getReplacesRegistration(), "registration"),
-                ProtoValues.endpoint(message.getClientEndpoint()),
-                ProtoValues.endpoint(message.getInternalEndpoint()),
+                nonNegative(message.getReplacesRegistration(), "registration"),
+                MetadataProtoConverter.endpoint(message.getClientEndpoint()),
+                MetadataProtoConverter.endpoint(message.getInternalEndpoint()),
                 message.hasRack() ? Optional.of(message.getRack()) : Optional.empty(),
                 ids(message.getDirectories()),
-                natural(message.getWeirVersionMin(), "version"),
-                natural(message.getWeirVersionMax(), "version"),
+                nonNegative(message.getWeirVersionMin(), "version"),
+                nonNegative(message.getWeirVersionMax(), "version"),
                 message.getSameBoot(),
                 ids(message.getUnprovenDirectories()),
                 ids(message.getDirectoryUsers()),
@@ -256,8 +260,8 @@ public final class CommandCodec {
                 partition(message.getPartition()),
                 nodeId(message.getLeader()),
                 incarnation(message.getLeader()),
-                natural(message.getLeaderEpoch(), "leader epoch"),
-                natural(message.getPartitionEpoch(), "partition epoch"),
+                nonNegative(message.getLeaderEpoch(), "leader epoch"),
+                nonNegative(message.getPartitionEpoch(), "partition epoch"),
                 message.getIsrList().stream()
                         .map(one -> new IsrMember(nodeId(one), incarnation(one)))
                         .toList());
@@ -278,12 +282,13 @@ public final class CommandCodec {
                 partition(message.getPartition()),
                 nodeId(message.getLeader()),
                 incarnation(message.getLeader()),
-                natural(message.getLeaderEpoch(), "leader epoch"),
-                natural(message.getPartitionEpoch(), "partition epoch"),
+                nonNegative(message.getLeaderEpoch(), "leader epoch"),
+                nonNegative(message.getPartitionEpoch(), "partition epoch"),
                 new TreeSet<>(message.getCoveredList()));
     }
 
-    private static ReportIncompleteLeader lacking(ControllerCommand.ReportLackingLeader command) {
+    private static ReportIncompleteLeader incompleteLeader(
+            ControllerCommand.ReportIncompleteLeader command) {
         return ReportIncompleteLeader.newBuilder()
                 .setPartition(proto(command.partition()))
                 .setBroker(process(command.nodeId(), command.incarnation()))
@@ -291,12 +296,12 @@ public final class CommandCodec {
                 .build();
     }
 
-    private static ControllerCommand lacking(ReportIncompleteLeader message) {
-        return new ControllerCommand.ReportLackingLeader(
+    private static ControllerCommand incompleteLeader(ReportIncompleteLeader message) {
+        return new ControllerCommand.ReportIncompleteLeader(
                 partition(message.getPartition()),
                 nodeId(message.getBroker()),
                 incarnation(message.getBroker()),
-                natural(message.getLeaderEpoch(), "leader epoch"));
+                nonNegative(message.getLeaderEpoch(), "leader epoch"));
     }
 
     private static ReportLogEnds ends(ControllerCommand.ReportLogEnds command) {
@@ -321,7 +326,7 @@ public final class CommandCodec {
                     partition(end.getPartition()),
                     new ControllerCommand.LogEnd(
                             Math.max(-1, end.getLastEpoch()),
-                            natural(end.getEndOffset(), "log end")));
+                            nonNegative(end.getEndOffset(), "log end")));
         }
         return new ControllerCommand.ReportLogEnds(
                 nodeId(message.getBroker()), incarnation(message.getBroker()), ends);
@@ -345,12 +350,13 @@ public final class CommandCodec {
     private static ControllerCommand faults(ReportFaultyReplicas message) {
         var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
         for (var one : message.getReplicasList()) {
-            faults.put(partition(one.getPartition()), known(ReplicaFault.class, one.getFault()));
+            faults.put(
+                    partition(one.getPartition()), parseEnum(ReplicaFault.class, one.getFault()));
         }
         return new ControllerCommand.ReportFaultyReplicas(
                 nodeId(message.getBroker()),
                 incarnation(message.getBroker()),
-                natural(message.getNumber(), "number"),
+                nonNegative(message.getNumber(), "number"),
                 faults);
     }
 
@@ -369,7 +375,7 @@ public final class CommandCodec {
     private static ControllerCommand deletion(DeleteRecords message) {
         var partitions = new TreeMap<TopicIdPartition, DeletionBoundary>();
         for (var one : message.getPartitionsList()) {
-            var deletion = ProtoValues.record(one);
+            var deletion = MetadataProtoConverter.record(one);
             partitions.put(
                     new TopicIdPartition(deletion.topicId(), deletion.partition()),
                     deletion.deleted());

@@ -5,12 +5,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 
-import dev.weir.metadata.quorum.peer.core.Divergence;
-import dev.weir.metadata.quorum.peer.core.HistoryComparison.Entry;
+import dev.weir.metadata.quorum.peer.core.LogDivergence;
+import dev.weir.metadata.quorum.peer.core.LogDivergenceChecker.Entry;
 import dev.weir.metadata.quorum.peer.core.LogPosition;
-import dev.weir.metadata.quorum.peer.core.PeerStatus;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
 import dev.weir.metadata.quorum.peer.core.RaftState;
-import dev.weir.metadata.quorum.peer.core.VoterState;
+import dev.weir.metadata.quorum.peer.core.VoterPeerStatus;
 import dev.weir.metadata.v1.StoredVoterState;
 import dev.weir.metadata.v1.VoterDivergence;
 import dev.weir.metadata.v1.VoterLogEntry;
@@ -37,7 +37,7 @@ final class VoterCodec {
                             new Marshaller<>(VoterStatusRequest.parser()),
                             new Marshaller<>(VoterStatusResponse.parser()))
                     .setType(MethodDescriptor.MethodType.UNARY)
-                    .setFullMethodName(VoterGate.SERVICE + "/GetStatus")
+                    .setFullMethodName(VoterAdmissionGate.SERVICE + "/GetStatus")
                     .build();
 
     private VoterCodec() {}
@@ -60,7 +60,7 @@ final class VoterCodec {
         }
     }
 
-    static VoterStatusResponse.Builder encode(PeerStatus status) {
+    static VoterStatusResponse.Builder encode(VoterPeerStatus status) {
         var raft = status.raft();
         var response =
                 VoterStatusResponse.newBuilder()
@@ -79,8 +79,8 @@ final class VoterCodec {
         return response;
     }
 
-    static PeerStatus decode(VoterStatusResponse response) {
-        return new PeerStatus(
+    static VoterPeerStatus decode(VoterStatusResponse response) {
+        return new VoterPeerStatus(
                 UUID.fromString(response.getStart()),
                 ids(response.getStartsList()),
                 response.getStale(),
@@ -120,24 +120,24 @@ final class VoterCodec {
         };
     }
 
-    static StoredVoterState encode(VoterState state) {
+    static StoredVoterState encode(PersistedVoterState state) {
         var stored =
                 StoredVoterState.newBuilder()
                         .addAllStarts(texts(state.starts()))
                         .setStale(state.isStale())
-                        .setForgottenTerm(state.forgottenTerm());
+                        .setForgottenTerm(state.lostVoteTerm());
         state.peerStarts().forEach((peer, start) -> stored.putPeerStarts(peer, start.toString()));
         state.divergences().forEach((peer, found) -> stored.putDivergences(peer, encode(found)));
         return stored.build();
     }
 
-    static VoterState decode(StoredVoterState stored) {
+    static PersistedVoterState decode(StoredVoterState stored) {
         var peerStarts = new TreeMap<String, UUID>();
         stored.getPeerStartsMap()
                 .forEach((peer, start) -> peerStarts.put(peer, UUID.fromString(start)));
-        var divergences = new TreeMap<String, Divergence>();
+        var divergences = new TreeMap<String, LogDivergence>();
         stored.getDivergencesMap().forEach((peer, found) -> divergences.put(peer, decode(found)));
-        return new VoterState(
+        return new PersistedVoterState(
                 ids(stored.getStartsList()),
                 peerStarts,
                 stored.getStale(),
@@ -145,7 +145,7 @@ final class VoterCodec {
                 divergences);
     }
 
-    private static VoterDivergence encode(Divergence divergence) {
+    private static VoterDivergence encode(LogDivergence divergence) {
         return VoterDivergence.newBuilder()
                 .setPeerStart(divergence.peerStart().toString())
                 .setDescription(divergence.description())
@@ -153,8 +153,8 @@ final class VoterCodec {
                 .build();
     }
 
-    private static Divergence decode(VoterDivergence divergence) {
-        return new Divergence(
+    private static LogDivergence decode(VoterDivergence divergence) {
+        return new LogDivergence(
                 UUID.fromString(divergence.getPeerStart()),
                 divergence.getDescription(),
                 divergence.getOwn());

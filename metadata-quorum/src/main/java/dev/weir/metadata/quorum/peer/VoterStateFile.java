@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
-import dev.weir.metadata.quorum.peer.core.VoterState;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
 import dev.weir.metadata.v1.StoredVoterState;
 
 import org.slf4j.Logger;
@@ -42,12 +42,12 @@ public final class VoterStateFile {
     /// voter that knows a start of this one will then report it as stale.
     ///
     /// @throws QuorumException.Io if the file cannot be read
-    public VoterState read() {
+    public PersistedVoterState read() {
         byte[] content;
         try {
             content = Files.readAllBytes(file);
         } catch (NoSuchFileException _) {
-            return VoterState.EMPTY;
+            return PersistedVoterState.EMPTY;
         } catch (IOException e) {
             throw new QuorumException.Io(file, "read", e);
         }
@@ -64,15 +64,15 @@ public final class VoterStateFile {
         }
     }
 
-    private VoterState corrupt() {
+    private PersistedVoterState corrupt() {
         LOG.warn("{} is corrupt. It will be rebuilt from the other voters", file);
-        return VoterState.EMPTY;
+        return PersistedVoterState.EMPTY;
     }
 
     /// Replaces the state atomically. Durable on return.
     ///
     /// @throws QuorumException.Io if the file cannot be written
-    public void write(VoterState state) {
+    public void write(PersistedVoterState state) {
         AtomicFile.write(file, framed(VoterCodec.encode(state).toByteArray()));
     }
 

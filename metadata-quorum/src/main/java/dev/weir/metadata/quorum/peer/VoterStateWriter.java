@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum.peer;
 
-import dev.weir.metadata.quorum.peer.core.VoterState;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,10 +11,10 @@ import java.util.function.Supplier;
 /// Persists a voter's state whenever it has changed, one write at a time. Thread-safe.
 final class VoterStateWriter implements AutoCloseable {
 
-    private final Supplier<VoterState> current;
-    private final Consumer<VoterState> write;
+    private final Supplier<PersistedVoterState> current;
+    private final Consumer<PersistedVoterState> write;
     private final ReentrantLock lock = new ReentrantLock();
-    private volatile VoterState persisted;
+    private volatile PersistedVoterState persisted;
 
     /// Guarded by `lock`.
     private boolean isClosed;
@@ -23,7 +23,9 @@ final class VoterStateWriter implements AutoCloseable {
     /// @param current returns the state to persist
     /// @param write makes a state durable, or throws
     VoterStateWriter(
-            VoterState persisted, Supplier<VoterState> current, Consumer<VoterState> write) {
+            PersistedVoterState persisted,
+            Supplier<PersistedVoterState> current,
+            Consumer<PersistedVoterState> write) {
         this.persisted = persisted;
         this.current = current;
         this.write = write;

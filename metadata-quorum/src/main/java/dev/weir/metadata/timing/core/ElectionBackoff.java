@@ -11,7 +11,7 @@ package dev.weir.metadata.timing.core;
 /// Not thread-safe. Times are monotonic milliseconds.
 public final class ElectionBackoff {
 
-    static final long EXTENSION_MAX_MS = 16_000;
+    static final long MAX_EXTENSION_MS = 16_000;
 
     /// The first election and one split vote are normal.
     static final int FREE_TERMS = 2;
@@ -22,7 +22,7 @@ public final class ElectionBackoff {
     static final int WORK_FACTOR = 4;
 
     private final long timeoutMs;
-    private final RecentMaximum workAge = new RecentMaximum();
+    private final WindowedMax workAge = new WindowedMax();
     private long lastTerm;
     private int leaderlessTerms;
 
@@ -46,6 +46,6 @@ public final class ElectionBackoff {
         workAge.record(workAgeMs < SLOW_WORK_MS ? 0 : workAgeMs, nowMs);
         int doublings = Math.min(leaderlessTerms - FREE_TERMS - 1, 10);
         long backoffMs = doublings < 0 ? 0 : timeoutMs << doublings;
-        return Math.min(EXTENSION_MAX_MS, backoffMs + WORK_FACTOR * workAge.get(nowMs));
+        return Math.min(MAX_EXTENSION_MS, backoffMs + WORK_FACTOR * workAge.get(nowMs));
     }
 }

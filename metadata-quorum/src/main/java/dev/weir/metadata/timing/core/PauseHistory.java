@@ -9,7 +9,7 @@ import java.util.Comparator;
 /// tick that is overdue counts as a pause in progress, so callers need not wait for it after a
 /// resume.
 ///
-/// Not thread-safe. Times are monotonic milliseconds. Keeps at most [#PAUSES_MAX] pauses.
+/// Not thread-safe. Times are monotonic milliseconds. Keeps at most [#MAX_PAUSES] pauses.
 public final class PauseHistory {
 
     /// Lateness up to this value is normal scheduling jitter.
@@ -24,8 +24,8 @@ public final class PauseHistory {
     /// A message passes through several threads on both nodes, and each can be delayed.
     static final int EXTENSION_FACTOR = 4;
 
-    static final long EXTENSION_MAX_MS = 8_000;
-    private static final int PAUSES_MAX = 128;
+    static final long MAX_EXTENSION_MS = 8_000;
+    private static final int MAX_PAUSES = 128;
 
     private record Pause(long startMs, long endMs) {
         long durationMs() {
@@ -52,12 +52,12 @@ public final class PauseHistory {
         if (overdueMs > 0) {
             pausedMs += overdueMs;
             pauses.add(new Pause(nowMs - overdueMs, nowMs));
-            if (pauses.size() > PAUSES_MAX) {
+            if (pauses.size() > MAX_PAUSES) {
                 pauses.remove();
             }
         }
         if (overdueMs > 0 || extensionMs > 0) {
-            extensionMs = Math.min(EXTENSION_MAX_MS, EXTENSION_FACTOR * repeatedPauseMs(nowMs));
+            extensionMs = Math.min(MAX_EXTENSION_MS, EXTENSION_FACTOR * repeatedPauseMs(nowMs));
         }
     }
 
@@ -86,7 +86,7 @@ public final class PauseHistory {
     }
 
     /// Returns the time to add to a timeout for a peer, as of the last tick: 0 on a healthy machine
-    /// and at most [#EXTENSION_MAX_MS]. A process that is paused repeatedly assumes that its peers
+    /// and at most [#MAX_EXTENSION_MS]. A process that is paused repeatedly assumes that its peers
     /// are as slow, like the local health multiplier of Lifeguard (Dadgar et al., 2018).
     public long timeoutExtensionMs() {
         return extensionMs;

@@ -13,14 +13,14 @@ class ActivationFenceTest {
     private static final int STEPS = 1_000;
 
     @Test
-    void decisionsApplyOnlyOnTheImageTheyWereMadeOnAndTellTheTruth() {
+    void decisionsApplyOnlyToTheirImageAndRepliesAreAccurate() {
         var applied = 0;
-        var told = 0;
+        var committedReplies = 0;
         var unknown = 0;
         var skipped = 0;
         for (var seed = 1L; seed <= SEEDS; seed++) {
             // Given
-            var log = new AdversarialLog(seed, 2 + (int) (seed % 2));
+            var log = new AdversarialRaftLog(seed, 2 + (int) (seed % 2));
 
             // When
             try {
@@ -29,17 +29,19 @@ class ActivationFenceTest {
                 }
 
                 // Then
-                assertThat(log.settles()).as("seed %d: goes on after the faults", seed).isTrue();
+                assertThat(log.convergesWithoutFaults())
+                        .as("seed %d: goes on after the faults", seed)
+                        .isTrue();
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
             applied += log.appliedDecisions;
-            told += log.told;
+            committedReplies += log.committedReplies;
             unknown += log.unknown;
             skipped += log.skipped;
         }
         assertThat(applied).as("decisions applied").isGreaterThan((int) SEEDS * 5);
-        assertThat(told).as("callers told").isGreaterThan((int) SEEDS * 3);
+        assertThat(committedReplies).as("callers told").isGreaterThan((int) SEEDS * 3);
         assertThat(unknown).as("callers told that nobody knows").isGreaterThan((int) SEEDS / 4);
         assertThat(skipped).as("entries that the fence skipped").isGreaterThan((int) SEEDS / 4);
     }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.metadata.controller.core.Brokers.createTopic;
-import static dev.weir.metadata.controller.core.Brokers.directory;
-import static dev.weir.metadata.controller.core.Brokers.incarnation;
-import static dev.weir.metadata.controller.core.Brokers.register;
+import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
+import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
+import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
+import static dev.weir.metadata.controller.core.ControllerFixtures.register;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
-import dev.weir.metadata.controller.core.CommandOutcome.Refused;
+import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandOutcome.Unknown;
-import dev.weir.metadata.controller.core.ControllerCommand.AskRegistration;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.GetRegistration;
 import dev.weir.metadata.controller.core.ControllerCommand.UnregisterBroker;
 import dev.weir.metadata.controller.core.ControllerEvent.BecameLeader;
 import dev.weir.metadata.controller.core.ControllerEvent.EntryApplied;
@@ -21,7 +22,6 @@ import dev.weir.metadata.controller.core.ControllerEvent.ProbeFinished;
 import dev.weir.metadata.controller.core.ControllerEvent.ProposalFailed;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamClosed;
 import dev.weir.metadata.controller.core.ControllerEvent.StreamOpened;
-import dev.weir.metadata.controller.core.Refusal.Code;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
@@ -35,42 +35,42 @@ import java.util.UUID;
 class ActiveControllerTest {
 
     @Test
-    void decidesNothingBeforeItsActivationHasApplied() {
+    void defersCommandsUntilActivationIsApplied() {
         // Given
-        var log = new OneNodeLog(ControllerSettings.DEFAULT);
-        log.on(new BecameLeader(1, ClusterImage.EMPTY));
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
+        log.handle(new BecameLeader(1, ClusterImage.EMPTY));
 
         // When
-        var ask = log.submit(new AskRegistration(1));
+        var query = log.submit(new GetRegistration(1));
 
         // Then
         assertThat(log.controller.isActive()).isFalse();
         assertThat(log.proposed).containsExactly(MetadataBatch.activation(1, 1));
-        assertThat(log.reply(ask)).isEmpty();
+        assertThat(log.reply(query)).isEmpty();
         log.commitAll();
         assertThat(log.controller.isActive()).isTrue();
-        assertThat(log.reply(ask).orElseThrow()).isInstanceOf(Committed.class);
+        assertThat(log.reply(query).orElseThrow()).isInstanceOf(Committed.class);
     }
 
     @Test
-    void aStandbyRefersCallersElsewhere() {
-        var log = new OneNodeLog(ControllerSettings.DEFAULT);
+    void standbyRepliesNotController() {
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
 
-        var ask = log.submit(new AskRegistration(1));
+        var query = log.submit(new GetRegistration(1));
 
-        assertThat(log.reply(ask)).containsInstanceOf(NotController.class);
+        assertThat(log.reply(query)).containsInstanceOf(NotController.class);
     }
 
     @Test
-    void theFirstActivationSetsTheFeatureLevel() {
-        assertThat(OneNodeLog.active().image.features())
+    void firstActivationSetsFeatureLevel() {
+        assertThat(ControllerHarness.active().image.features())
                 .containsEntry(FeatureLevelSet.WEIR_VERSION, 1);
     }
 
     @Test
-    void answersOnlyWhenTheBatchHasApplied() {
+    void repliesOnlyAfterBatchIsApplied() {
         // Given
-        var log = OneNodeLog.active();
+        var log = ControllerHarness.active();
 
         // When
         var first = log.submit(register(1, incarnation(1), 0, false, directory(1)));
@@ -83,9 +83,9 @@ class ActiveControllerTest {
     }
 
     @Test
-    void decidesAgainstThePendingImageAndLetsAnswersWaitForWhatTheyRestOn() {
+    void decidesOnPendingImageAndDefersDependentReplies() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
 
         // When
         var create = log.submit(createTopic("orders", 1, 1));
@@ -93,37 +93,37 @@ class ActiveControllerTest {
                 log.submit(
                         new ControllerCommand.DeleteTopic(
                                 new ControllerCommand.TopicRef.ByName("orders")));
-        var refused =
+        var rejected =
                 log.submit(
                         new ControllerCommand.DeleteTopic(
                                 new ControllerCommand.TopicRef.ByName("orders")));
 
         // Then
         assertThat(log.proposed).hasSize(2);
-        assertThat(log.reply(refused)).isEmpty();
+        assertThat(log.reply(rejected)).isEmpty();
         log.commit();
         assertThat(log.reply(create).orElseThrow()).isInstanceOf(Committed.class);
-        assertThat(log.reply(refused)).as("rests on the deletion").isEmpty();
+        assertThat(log.reply(rejected)).as("rests on the deletion").isEmpty();
         log.commit();
         assertThat(log.reply(other).orElseThrow()).isInstanceOf(Committed.class);
-        assertThat(code(log, refused)).isEqualTo(Code.UNKNOWN_TOPIC);
-        assertThat(((Refused) log.replies.get(refused)).metadataOffset()).isEqualTo(log.index);
+        assertThat(code(log, rejected)).isEqualTo(Code.UNKNOWN_TOPIC);
+        assertThat(((Rejected) log.replies.get(rejected)).metadataOffset()).isEqualTo(log.index);
     }
 
     @Test
-    void aFailedProposalMeansUnknownAndAnotherActivation() {
+    void failedProposalRepliesUnknownAndReactivates() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         var create = log.submit(createTopic("orders", 1, 1));
-        var waits = log.submit(new AskRegistration(1));
+        var attached = log.submit(new GetRegistration(1));
         var batch = log.proposed.remove();
 
         // When
-        log.on(new ProposalFailed(batch.activationId(), batch.seq(), "no leader"));
+        log.handle(new ProposalFailed(batch.activationId(), batch.seq(), "no leader"));
 
         // Then
         assertThat(log.reply(create)).containsInstanceOf(Unknown.class);
-        assertThat(log.reply(waits)).containsInstanceOf(NotController.class);
+        assertThat(log.reply(attached)).containsInstanceOf(NotController.class);
         assertThat(log.controller.isActive()).isFalse();
         log.tick(ControllerSettings.DEFAULT.reactivateDelayMs());
         assertThat(log.proposed).containsExactly(MetadataBatch.activation(1, 2));
@@ -135,12 +135,12 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aBatchThatFailedButAppliesAfterAllIsPartOfTheNextPendingImage() {
+    void lateAppliedBatchIsPartOfNextPendingImage() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         var create = log.submit(createTopic("orders", 1, 1));
         var batch = log.proposed.peek();
-        log.on(new ProposalFailed(batch.activationId(), batch.seq(), "timeout"));
+        log.handle(new ProposalFailed(batch.activationId(), batch.seq(), "timeout"));
         log.tick(ControllerSettings.DEFAULT.reactivateDelayMs());
 
         // When: the batch was appended before the new activation.
@@ -162,14 +162,14 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aSkippedProposalMeansUnknownAndAnotherActivation() {
+    void skippedProposalRepliesUnknownAndReactivates() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         var create = log.submit(createTopic("orders", 1, 1));
         var batch = log.proposed.remove();
 
         // When
-        log.on(
+        log.handle(
                 new EntryApplied(
                         log.term, ++log.index, batch, new Skipped(SkipReason.SEQUENCE_GAP)));
 
@@ -179,21 +179,21 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aFailedOrSkippedActivationIsTriedAgainAfterAWait() {
+    void retriesFailedOrSkippedActivationAfterDelay() {
         // Given
-        var log = new OneNodeLog(ControllerSettings.DEFAULT);
-        log.on(new BecameLeader(1, ClusterImage.EMPTY));
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
+        log.handle(new BecameLeader(1, ClusterImage.EMPTY));
         var lost = log.proposed.remove();
 
         // When
-        log.on(new ProposalFailed(lost.activationId(), 0, "not ready"));
+        log.handle(new ProposalFailed(lost.activationId(), 0, "not ready"));
 
         // Then
         assertThat(log.proposed).isEmpty();
         log.tick(ControllerSettings.DEFAULT.reactivateDelayMs());
         assertThat(log.proposed).containsExactly(MetadataBatch.activation(1, 1));
         var skipped = log.proposed.remove();
-        log.on(
+        log.handle(
                 new EntryApplied(
                         1, ++log.index, skipped, new Skipped(SkipReason.ACTIVATION_NOT_NEWER)));
         log.tick(ControllerSettings.DEFAULT.reactivateDelayMs());
@@ -203,15 +203,15 @@ class ActiveControllerTest {
     @Test
     void losingLeadershipFailsEveryCaller() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         var proposed = log.submit(createTopic("orders", 1, 1));
 
         // When
-        log.on(new LostLeadership());
+        log.handle(new LostLeadership());
 
         // Then
         assertThat(log.reply(proposed)).containsInstanceOf(Unknown.class);
-        var later = log.submit(new AskRegistration(1));
+        var later = log.submit(new GetRegistration(1));
         assertThat(log.reply(later)).containsInstanceOf(NotController.class);
         log.proposed.clear();
         log.tick(10_000);
@@ -219,14 +219,14 @@ class ActiveControllerTest {
     }
 
     @Test
-    void anEntryOfAnotherTermIsNotTakenForItsOwn() {
+    void ignoresEntryFromAnotherTerm() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         var create = log.submit(createTopic("orders", 1, 1));
 
         // When: the same batch, applied in the log of another leadership
         var batch = log.proposed.peek();
-        log.on(
+        log.handle(
                 new EntryApplied(
                         log.term + 1,
                         ++log.index,
@@ -238,7 +238,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void boundsWhatIsInFlightAndWhatWaits() {
+    void boundsInFlightBatchesAndWaitingCommands() {
         // Given
         var base = ControllerSettings.DEFAULT;
         var settings =
@@ -247,13 +247,13 @@ class ActiveControllerTest {
                         base.tickMs(),
                         base.reactivateDelayMs(),
                         2,
-                        base.inFlightBytesMax(),
+                        base.maxInFlightBytes(),
                         3,
                         1,
-                        base.partitionsPerBatchMax(),
-                        base.replicasPerBrokerMax());
-        var log = new OneNodeLog(settings);
-        log.on(new BecameLeader(1, ClusterImage.EMPTY));
+                        base.maxPartitionsPerBatch(),
+                        base.maxReplicasPerBroker());
+        var log = new ControllerHarness(settings);
+        log.handle(new BecameLeader(1, ClusterImage.EMPTY));
         log.commitAll();
 
         // When
@@ -273,17 +273,17 @@ class ActiveControllerTest {
     }
 
     @Test
-    void oneNodeRegistersIsFencedAndComesBackWithAnotherEpoch() {
+    void fencedBrokerReregistersAndLeadsInNewEpoch() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         log.submit(createTopic("orders", 1, 1));
         log.commitAll();
         assertThat(partition(log).leaderEpoch()).isZero();
 
         // When: its process is gone, and the next one registers.
-        log.on(new StreamClosed(1, incarnation(1)));
+        log.handle(new StreamClosed(1, incarnation(1)));
         var probe = (ControllerEffect.Probe) log.effects.getLast();
-        log.on(new ProbeFinished(probe.probeId(), 1, true));
+        log.handle(new ProbeFinished(probe.probeId(), 1, true));
         log.commitAll();
 
         // Then
@@ -294,21 +294,21 @@ class ActiveControllerTest {
         log.submit(register(1, next, 1, true, directory(1)));
         log.commitAll();
         assertThat(partition(log).leader()).isEmpty();
-        log.on(new StreamOpened(1, next));
+        log.handle(new StreamOpened(1, next));
         log.commitAll();
         assertThat(partition(log).leader()).hasValue(1);
         assertThat(partition(log).leaderEpoch()).isEqualTo(2);
     }
 
     @Test
-    void aSilentBrokerIsFencedAtTheSessionTimeout() {
+    void fencesBrokerAtSessionTimeout() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
 
         // When
-        log.pass(ControllerSettings.DEFAULT.sessionTimeoutMs());
+        log.advance(ControllerSettings.DEFAULT.sessionTimeoutMs());
         assertThat(log.proposed).isEmpty();
-        log.pass(ControllerSettings.DEFAULT.tickMs());
+        log.advance(ControllerSettings.DEFAULT.tickMs());
         log.commitAll();
 
         // Then
@@ -316,22 +316,22 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aNewControllerProbesTheBrokersOfItsImageAndFencesThoseThatRefuse() {
+    void newControllerProbesBrokersAndFencesDeadOnes() {
         // Given
-        var before = OneNodeLog.withBroker();
-        var log = new OneNodeLog(ControllerSettings.DEFAULT);
+        var before = ControllerHarness.withBroker();
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
         log.image = before.image;
         log.index = before.index;
         log.term = 2;
 
         // When
-        log.on(new BecameLeader(2, log.image));
+        log.handle(new BecameLeader(2, log.image));
         log.commitAll();
 
         // Then
         var probe = (ControllerEffect.Probe) log.effects.getLast();
         assertThat(probe.nodeId()).isEqualTo(1);
-        log.on(new ProbeFinished(probe.probeId(), 1, true));
+        log.handle(new ProbeFinished(probe.probeId(), 1, true));
         log.commitAll();
         assertThat(log.image.brokers().broker(1).orElseThrow().isFenced()).isTrue();
         var gone = log.submit(new UnregisterBroker(1));
@@ -340,9 +340,9 @@ class ActiveControllerTest {
     }
 
     @Test
-    void upkeepOfManyPartitionsComesInBatchesThatFit() {
+    void splitsMaintenanceIntoBoundedBatches() {
         // Given
-        var log = OneNodeLog.withBroker();
+        var log = ControllerHarness.withBroker();
         for (var i = 0; i < 5; i++) {
             log.submit(createTopic("t" + i, 2_000, 1));
         }
@@ -350,9 +350,9 @@ class ActiveControllerTest {
         assertThat(log.image.topics().partitionCount()).isEqualTo(10_000);
 
         // When
-        log.on(new StreamClosed(1, incarnation(1)));
+        log.handle(new StreamClosed(1, incarnation(1)));
         var probe = (ControllerEffect.Probe) log.effects.getLast();
-        log.on(new ProbeFinished(probe.probeId(), 1, true));
+        log.handle(new ProbeFinished(probe.probeId(), 1, true));
 
         // Then
         assertThat(log.proposed).hasSize(3);
@@ -363,11 +363,11 @@ class ActiveControllerTest {
                                 assertThat(topic.partitions()).allMatch(p -> p.leader().isEmpty()));
     }
 
-    private static dev.weir.metadata.record.PartitionState partition(OneNodeLog log) {
+    private static dev.weir.metadata.record.PartitionState partition(ControllerHarness log) {
         return log.image.topics().topic("orders").orElseThrow().partitions().getFirst();
     }
 
-    private static Code code(OneNodeLog log, long commandId) {
-        return ((Refused) log.reply(commandId).orElseThrow()).refusal().code();
+    private static Code code(ControllerHarness log, long commandId) {
+        return ((Rejected) log.reply(commandId).orElseThrow()).rejection().code();
     }
 }

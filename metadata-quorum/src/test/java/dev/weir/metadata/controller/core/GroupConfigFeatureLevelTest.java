@@ -3,10 +3,10 @@ package dev.weir.metadata.controller.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.ConfigSet;
@@ -30,8 +30,8 @@ class GroupConfigFeatureLevelTest {
     @Test
     void setIsRejectedWhileAnOlderNodeIsRegistered() {
         var rejection =
-                Decision.refuse(
-                        Refusal.Code.UNSUPPORTED_VERSION,
+                ControllerDecision.reject(
+                        CommandRejection.Code.UNSUPPORTED_VERSION,
                         "group configurations need feature level 2; upgrade node(s) [2] first");
 
         assertThat(set(cluster(2, 1, 2), "10000", false)).isEqualTo(rejection);
@@ -62,7 +62,7 @@ class GroupConfigFeatureLevelTest {
         var records = new ArrayList<MetadataRecord>();
         records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, 1));
         for (int nodeId = 1; nodeId <= maxLevels.length; nodeId++) {
-            var base = Brokers.registration(nodeId, nodeId, Optional.empty());
+            var base = ControllerFixtures.registration(nodeId, nodeId, Optional.empty());
             records.add(
                     new BrokerRegistered(
                             new BrokerRegistration(
@@ -79,14 +79,14 @@ class GroupConfigFeatureLevelTest {
         return ClusterImage.EMPTY.with(records);
     }
 
-    private static Decision set(ClusterImage image, String value, boolean validateOnly) {
+    private static ControllerDecision set(ClusterImage image, String value, boolean validateOnly) {
         var changes = new TreeMap<>(Map.of(KEY, Optional.of(value)));
-        return ConfigAlteration.decide(
+        return AlterConfigsDecider.decide(
                 new AlterConfigs(new ConfigTarget.OfScope(GROUP), changes, validateOnly),
-                Brokers.allLive(image));
+                ControllerFixtures.allLive(image));
     }
 
-    private static List<MetadataRecord> records(Decision decision) {
-        return ((Decision.Accept) decision).records();
+    private static List<MetadataRecord> records(ControllerDecision decision) {
+        return ((ControllerDecision.Accept) decision).records();
     }
 }

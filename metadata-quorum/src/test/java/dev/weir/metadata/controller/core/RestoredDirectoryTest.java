@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.metadata.controller.core.Brokers.accepted;
-import static dev.weir.metadata.controller.core.Brokers.allLive;
-import static dev.weir.metadata.controller.core.Brokers.directory;
-import static dev.weir.metadata.controller.core.Brokers.p0;
-import static dev.weir.metadata.controller.core.Brokers.partition;
-import static dev.weir.metadata.controller.core.Brokers.withPartition;
+import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
+import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
+import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
+import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
+import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
+import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.name.ConfigScope;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DirectoryFailed;
@@ -49,11 +49,11 @@ class RestoredDirectoryTest {
 
     /// The failure has left nothing on the disk.
     private static RegisterBroker unmarked(boolean isSameBoot) {
-        return Brokers.register(1, NEXT, 1, isSameBoot, directory(1));
+        return ControllerFixtures.register(1, NEXT, 1, isSameBoot, directory(1));
     }
 
     private static ClusterImage image(PartitionState state) {
-        return withPartition(Brokers.live(3), state);
+        return withPartition(ControllerFixtures.live(3), state);
     }
 
     private static ClusterImage failed(ClusterImage image, int... nodes) {
@@ -65,7 +65,8 @@ class RestoredDirectoryTest {
     }
 
     private static ClusterImage after(RegisterBroker command, ClusterImage image) {
-        return image.with(accepted(Registration.decide(command, allLive(image))).records());
+        return image.with(
+                accepted(RegisterBrokerDecider.decide(command, allLive(image))).records());
     }
 
     private static boolean isFailed(ClusterImage image) {
@@ -73,23 +74,24 @@ class RestoredDirectoryTest {
     }
 
     private static ClusterImage unfenced(ClusterImage image, Integer... streams) {
-        var context = Brokers.context(image, streams);
-        return image.with(Upkeep.next(context, new TreeSet<>(), new TreeSet<>()));
+        var context = ControllerFixtures.context(image, streams);
+        return image.with(
+                ControllerMaintenance.nextBatch(context, new TreeSet<>(), new TreeSet<>()));
     }
 
     @Test
-    void aReplicaThatLeftTheIsrIsRestoredAndMayJoinAgain() {
+    void restoredReplicaMayRejoinIsr() {
         var image = failed(image(partition(3, List.of(2, 3), List.of())), 1);
 
         var live = unfenced(after(cleared(true), image), 1, 2, 3);
 
         assertThat(isFailed(live)).isFalse();
         assertThat(p0(live).isr()).containsExactly(2, 3);
-        assertThat(allLive(live).isLive(Brokers.P0, p0(live), 1)).isTrue();
+        assertThat(allLive(live).isLive(ControllerFixtures.P0, p0(live), 1)).isTrue();
     }
 
     @Test
-    void theOnlyMemberStaysAndLeadsAgain() {
+    void soleMemberStaysInIsrAndLeadsAgain() {
         var image = failed(image(partition(3, List.of(1), List.of())), 1);
         assertThat(p0(unfenced(image, 1, 2, 3)).leader()).isEmpty();
 
@@ -104,7 +106,7 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void aFailureThatTheControllerNeverHeardOfTakesTheMemberOutAllTheSame() {
+    void unreportedFailureStillRemovesMember() {
         var inIsr = image(partition(3, List.of(1, 2, 3), List.of()));
         var inElr = image(partition(3, List.of(2), List.of(1)));
 
@@ -114,7 +116,7 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void aMemberThatHasEverythingKeepsItsSeatThoughItIsDown() {
+    void completeReplicaStaysInElrWhileDown() {
         var image = image(partition(3, List.of(1), List.of(2)));
         var down = image.with(List.of(new BrokerFenced(2, 2)));
 
@@ -126,7 +128,7 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void membersThatFailedTogetherWaitForTheFirstThatIsRestored() {
+    void firstRestoredMemberLeadsAfterAllFailed() {
         var image = failed(image(partition(3, List.of(1, 2), List.of())), 1, 2);
 
         var live = unfenced(after(cleared(true), image), 1, 2, 3);
@@ -136,7 +138,7 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void onceTheMachineWasRestartedAFailureWithoutAMarkIsRestoredToo() {
+    void unmarkedFailureIsRestoredAfterReboot() {
         var image = failed(image(partition(3, List.of(2, 3), List.of())), 1);
 
         assertThat(isFailed(after(unmarked(true), image))).isTrue();
@@ -144,8 +146,8 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void theOnlyMemberOfAReplicatedTopicIsRememberedAsAfterAnyOtherBoot() {
-        var scope = new ConfigScope.Topic(Brokers.TOPIC);
+    void soleMemberOfReplicatedTopicRecoversAfterReboot() {
+        var scope = new ConfigScope.Topic(ControllerFixtures.TOPIC);
         var relaxed = new ConfigSet(scope, ConfigKeys.DURABILITY.name(), ConfigKeys.REPLICATED);
         var image = failed(image(partition(3, List.of(1), List.of())), 1).with(List.of(relaxed));
 

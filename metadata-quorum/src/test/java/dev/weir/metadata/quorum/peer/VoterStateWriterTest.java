@@ -4,7 +4,7 @@ package dev.weir.metadata.quorum.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.metadata.quorum.peer.core.VoterState;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
 
 import org.junit.jupiter.api.Test;
 
@@ -14,12 +14,12 @@ import java.util.concurrent.CompletableFuture;
 
 class VoterStateWriterTest {
 
-    private static final VoterState CHANGED = VoterState.EMPTY.withoutLog();
+    private static final PersistedVoterState CHANGED = PersistedVoterState.EMPTY.withoutLog();
 
     @Test
     void writesChangedStateOnce() {
-        var written = new ArrayList<VoterState>();
-        var writer = new VoterStateWriter(VoterState.EMPTY, () -> CHANGED, written::add);
+        var written = new ArrayList<PersistedVoterState>();
+        var writer = new VoterStateWriter(PersistedVoterState.EMPTY, () -> CHANGED, written::add);
 
         writer.persist(0);
         writer.persist(0);
@@ -33,7 +33,7 @@ class VoterStateWriterTest {
         var diskResponds = new CompletableFuture<Boolean>();
         var writer =
                 new VoterStateWriter(
-                        VoterState.EMPTY,
+                        PersistedVoterState.EMPTY,
                         () -> CHANGED,
                         _ -> {
                             writeStarted.complete(true);
@@ -52,8 +52,8 @@ class VoterStateWriterTest {
 
     @Test
     void writesNothingAfterClose() {
-        var written = new ArrayList<VoterState>();
-        var writer = new VoterStateWriter(VoterState.EMPTY, () -> CHANGED, written::add);
+        var written = new ArrayList<PersistedVoterState>();
+        var writer = new VoterStateWriter(PersistedVoterState.EMPTY, () -> CHANGED, written::add);
 
         writer.close();
 

@@ -31,7 +31,7 @@ class ElectionBackoffTest {
     void slowFlushesExtendTheFirstElectionForAWhile() {
         backoff.update(7, true, 2_800, 0);
 
-        assertThat(backoff.update(8, false, 0, RecentMaximum.WINDOW_MS)).isEqualTo(11_200);
-        assertThat(backoff.update(8, false, 0, 2 * RecentMaximum.WINDOW_MS)).isZero();
+        assertThat(backoff.update(8, false, 0, WindowedMax.WINDOW_MS)).isEqualTo(11_200);
+        assertThat(backoff.update(8, false, 0, 2 * WindowedMax.WINDOW_MS)).isZero();
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.timing.core;
 
-import static dev.weir.metadata.timing.core.PauseHistory.EXTENSION_MAX_MS;
 import static dev.weir.metadata.timing.core.PauseHistory.JITTER_MS;
+import static dev.weir.metadata.timing.core.PauseHistory.MAX_EXTENSION_MS;
 import static dev.weir.metadata.timing.core.PauseHistory.WINDOW_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -62,7 +62,7 @@ class PauseHistoryTest {
             pause(9_000);
         }
 
-        assertThat(history.timeoutExtensionMs()).isEqualTo(EXTENSION_MAX_MS);
+        assertThat(history.timeoutExtensionMs()).isEqualTo(MAX_EXTENSION_MS);
     }
 
     private void pause(long durationMs) {

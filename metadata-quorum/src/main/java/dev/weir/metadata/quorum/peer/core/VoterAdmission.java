@@ -27,23 +27,23 @@ public final class VoterAdmission {
 
     /// The number of own starts that are kept. A voter that is absent for more starts than this
     /// causes one unnecessary recovery, which is safe.
-    static final int STARTS_MAX = 256;
+    static final int MAX_STARTS = 256;
 
     private final String self;
     private final UUID start;
     private final List<UUID> starts;
     private final SortedMap<String, UUID> peerStarts;
-    private final SortedMap<String, Divergence> divergences;
+    private final SortedMap<String, LogDivergence> divergences;
     private boolean isStale;
-    private long forgottenTerm;
+    private long lostVoteTerm;
     private RaftState own;
 
     /// The latest response of each voter.
-    private final SortedMap<String, PeerStatus> statuses = new TreeMap<>();
+    private final SortedMap<String, VoterPeerStatus> statuses = new TreeMap<>();
 
     /// One response of each voter's latest process since this disk was found to be stale: the first
     /// in which that voter was current, or else the latest.
-    private final Map<String, PeerStatus> witnesses = new TreeMap<>();
+    private final Map<String, VoterPeerStatus> witnesses = new TreeMap<>();
 
     /// The voters that have responded, or whose call has failed, at least once.
     private final Set<String> called = new TreeSet<>();
@@ -62,54 +62,54 @@ public final class VoterAdmission {
     public record VoteRequest(boolean isPreVote, long term, LogPosition last) {}
 
     /// Why a starting voter does not take part yet.
-    public sealed interface Obstacle {
+    public sealed interface Blocker {
 
         /// The disk is stale.
         ///
         /// @param awaited the voters that must still respond; empty while it waits for a leader
-        record Stale(List<String> awaited) implements Obstacle {}
+        record Stale(List<String> awaited) implements Blocker {}
 
         /// These voters respond, but have not reached this process at its quorum address.
-        record NotReached(List<String> voters) implements Obstacle {}
+        record NotReached(List<String> voters) implements Blocker {}
     }
 
     /// @param self this voter's name
     /// @param start the random id of this process
     /// @param state what the disk has
     /// @param own this voter's Raft state
-    public VoterAdmission(String self, UUID start, VoterState state, RaftState own) {
+    public VoterAdmission(String self, UUID start, PersistedVoterState state, RaftState own) {
         this.self = self;
         this.start = start;
         this.starts = new ArrayList<>(state.starts());
         this.peerStarts = new TreeMap<>(state.peerStarts());
         this.divergences = new TreeMap<>(state.divergences());
         this.isStale = state.isStale();
-        this.forgottenTerm = state.forgottenTerm();
+        this.lostVoteTerm = state.lostVoteTerm();
         this.own = own;
     }
 
     /// Returns what must be persisted.
-    public VoterState state() {
-        return new VoterState(starts, peerStarts, isStale, forgottenTerm, divergences);
+    public PersistedVoterState state() {
+        return new PersistedVoterState(starts, peerStarts, isStale, lostVoteTerm, divergences);
     }
 
     /// Returns the response to a call from another voter.
-    public PeerStatus status(String caller, RaftState raft) {
-        accountFor(start);
-        return new PeerStatus(
+    public VoterPeerStatus status(String caller, RaftState raft) {
+        recordStart(start);
+        return new VoterPeerStatus(
                 start,
                 starts,
                 isStale,
                 !isStale && isConfirmedByMajority(),
                 raft,
                 Optional.ofNullable(peerStarts.get(caller)),
-                Optional.ofNullable(divergences.get(caller)).filter(Divergence::isOwn));
+                Optional.ofNullable(divergences.get(caller)).filter(LogDivergence::isOwn));
     }
 
-    private void accountFor(UUID ownStart) {
+    private void recordStart(UUID ownStart) {
         if (!starts.contains(ownStart)) {
             starts.add(ownStart);
-            if (starts.size() > STARTS_MAX) {
+            if (starts.size() > MAX_STARTS) {
                 starts.removeFirst();
             }
         }
@@ -121,8 +121,8 @@ public final class VoterAdmission {
     /// @param difference what differs; used only if the logs have diverged
     public void onStatus(
             String peer,
-            PeerStatus status,
-            HistoryComparison.Result comparison,
+            VoterPeerStatus status,
+            LogDivergenceChecker.Result comparison,
             String difference) {
         called.add(peer);
         statuses.put(peer, status);
@@ -146,20 +146,20 @@ public final class VoterAdmission {
     /// finding.
     private void updateDivergence(
             String peer,
-            PeerStatus status,
-            HistoryComparison.Result comparison,
+            VoterPeerStatus status,
+            LogDivergenceChecker.Result comparison,
             String difference) {
         var earlier = divergences.remove(peer);
         var reported = status.divergence().filter(found -> found.peerStart().equals(start));
-        if (comparison instanceof HistoryComparison.Result.Diverged) {
-            divergences.put(peer, new Divergence(status.start(), difference, true));
-        } else if (comparison instanceof HistoryComparison.Result.Unknown
+        if (comparison instanceof LogDivergenceChecker.Result.Diverged) {
+            divergences.put(peer, new LogDivergence(status.start(), difference, true));
+        } else if (comparison instanceof LogDivergenceChecker.Result.Unknown
                 && earlier != null
                 && earlier.isOwn()) {
-            divergences.put(peer, new Divergence(status.start(), earlier.description(), true));
+            divergences.put(peer, new LogDivergence(status.start(), earlier.description(), true));
         } else if (reported.isPresent()) {
             divergences.put(
-                    peer, new Divergence(status.start(), reported.get().description(), false));
+                    peer, new LogDivergence(status.start(), reported.get().description(), false));
         }
     }
 
@@ -168,7 +168,7 @@ public final class VoterAdmission {
             confirmed.add(peer);
         } else if (!starts.contains(ownStart) && !isDiverged(peer)) {
             isStale = true;
-            accountFor(ownStart);
+            recordStart(ownStart);
         }
     }
 
@@ -206,12 +206,12 @@ public final class VoterAdmission {
 
     private void endRecovery(Floor floor) {
         isStale = false;
-        forgottenTerm = Math.max(forgottenTerm, floor.term());
+        lostVoteTerm = Math.max(lostVoteTerm, floor.term());
         witnesses.clear();
     }
 
     /// Returns whether this voter may send this request to `peer`, or consider it from `peer`.
-    public boolean mayVote(String peer, VoteRequest request) {
+    public boolean canVote(String peer, VoteRequest request) {
         if (isDiverged(peer) || !isConfirmedBy(peer)) {
             return false;
         }
@@ -226,7 +226,7 @@ public final class VoterAdmission {
     /// Returns whether this voter may take entries or a snapshot from the leader of a term. Before
     /// the first ones of a connection, the leader must also have responded to a new call and
     /// [#isConfirmedBy] must hold.
-    public boolean mayFollow(String leader, long term) {
+    public boolean canFollow(String leader, long term) {
         return !isDiverged(leader) && floor().filter(floor -> term >= floor.term()).isPresent();
     }
 
@@ -250,7 +250,7 @@ public final class VoterAdmission {
     /// Returns what this voter may have promised, or empty if too few voters have responded to
     /// tell.
     private Optional<Floor> floor() {
-        long term = forgottenTerm;
+        long term = lostVoteTerm;
         var last = LogPosition.NONE;
         if (!isStale) {
             return Optional.of(new Floor(term, last));
@@ -323,7 +323,7 @@ public final class VoterAdmission {
 
     /// Returns what differs between this voter's log and a voter's, whichever of them found it.
     public Optional<String> divergence(String peer) {
-        return Optional.ofNullable(divergences.get(peer)).map(Divergence::description);
+        return Optional.ofNullable(divergences.get(peer)).map(LogDivergence::description);
     }
 
     private boolean isDiverged(String peer) {
@@ -336,13 +336,13 @@ public final class VoterAdmission {
     }
 
     /// Returns why this voter does not take part, other than a divergence or a missing majority.
-    public Optional<Obstacle> obstacle() {
+    public Optional<Blocker> blocker() {
         if (isStale) {
-            return Optional.of(new Obstacle.Stale(awaitedWitnesses()));
+            return Optional.of(new Blocker.Stale(awaitedWitnesses()));
         }
         var unconfirmed = statuses.keySet().stream().filter(peer -> !isConfirmedBy(peer)).toList();
         return unconfirmed.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Obstacle.NotReached(unconfirmed));
+                : Optional.of(new Blocker.NotReached(unconfirmed));
     }
 }

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare;
+
+import dev.weir.compare.SystemUnderTest.ThroughputWorkload;
+import dev.weir.compare.SystemUnderTest.TopicSpec;
+import dev.weir.compare.metrics.BenchmarkMetric;
+
+import picocli.CommandLine.Option;
+
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/// What is asked of two clusters of three, and the warm-up of both.
+final class BenchmarkClusterOptions {
+
+    static final int NODES = 3;
+    private static final int MIN_IN_SYNC = 2;
+    private static final int WARM_PARTITIONS = 6;
+    private static final int WARM_RECORD_SIZE = 1024;
+
+    @Option(
+            names = "--record-size",
+            paramLabel = "BYTES",
+            defaultValue = "1024",
+            description = "Of a record's value. Default: ${DEFAULT-VALUE}.")
+    int recordSize;
+
+    @Option(
+            names = "--durability",
+            paramLabel = "replicated|fsync",
+            defaultValue = "replicated",
+            description = {
+                "When Weir acknowledges: in the page cache of every in-sync replica, as Kafka; or"
+                        + " on their stable storage.",
+                "Default: ${DEFAULT-VALUE}."
+            })
+    private String durability = "replicated";
+
+    @Option(
+            names = "--kafka-fsync",
+            description = "Kafka flushes every batch (flush.messages=1). It never does by default.")
+    private boolean isKafkaFsync;
+
+    @Option(
+            names = "--warm-gb",
+            paramLabel = "GB",
+            defaultValue = "5",
+            description =
+                    "Values that each cluster takes first, uncounted: its JIT compilers need"
+                            + " gigabytes. Default: ${DEFAULT-VALUE}.")
+    private double warmGb;
+
+    /// A topic of three replicas.
+    TopicSpec topic(SystemUnderTest system, String name, int partitions) {
+        var isFsync =
+                switch (durability.toLowerCase(Locale.ROOT)) {
+                    case "fsync" -> true;
+                    case "replicated" -> false;
+                    default ->
+                            throw new ComparisonException("--durability: use replicated or fsync");
+                };
+        var isKafka = system instanceof KafkaSystemUnderTest;
+        return new TopicSpec(
+                name, partitions, NODES, MIN_IN_SYNC, isKafka ? isKafkaFsync : isFsync);
+    }
+
+    /// Lets each cluster take its warm-up, in a topic that is deleted again.
+    void warmUp(BenchmarkSession session, AlternatingRunner runner) {
+        var records = Math.round(warmGb * 1e9 / WARM_RECORD_SIZE);
+        if (records < 1) {
+            return;
+        }
+        for (var system : runner.systems()) {
+            session.progress("warm-up of %s: %.1f GB", system.name(), warmGb);
+            var load = new ThroughputWorkload("warm-up", WARM_RECORD_SIZE, records);
+            produce(session, system, load, WARM_PARTITIONS, runner);
+            session.deleteTopic(system, load.topic());
+        }
+    }
+
+    /// Makes the load's topic, produces it and checks that everything is there.
+    Map<BenchmarkMetric, Double> produce(
+            BenchmarkSession session,
+            SystemUnderTest system,
+            ThroughputWorkload load,
+            int partitions,
+            AlternatingRunner runner) {
+        session.checkDisk(load.gigabytes() * NODES);
+        system.createTopic(topic(system, load.topic(), partitions));
+        var measurements = runner.measure(system, load, () -> system.produce(load));
+        AlternatingRunner.checkStored(system, load);
+        return measurements;
+    }
+
+    /// For the JSON line.
+    Map<String, Object> toMap(CommonBenchmarkOptions common) {
+        var map = new LinkedHashMap<String, Object>();
+        map.put("runs", common.runs);
+        map.put("keepTopics", common.keepTopics);
+        map.put("recordSize", recordSize);
+        map.put("durability", durability);
+        map.put("kafkaFsync", isKafkaFsync);
+        map.put("warmGb", warmGb);
+        return map;
+    }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/// One call of the program: its directory, its processes, what it prints. The end of the program, a
+/// signal's too, stops the processes and removes the directory.
+final class BenchmarkSession implements AutoCloseable {
+
+    /// What stays free on the disk whatever a scenario needs.
+    private static final double SPARE_GB = 2;
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final CommonBenchmarkOptions options;
+    private final Path directory;
+    private final ChildProcessManager processes;
+    private final Thread shutdownHook = new Thread(this::cleanUp, "clean-up");
+
+    BenchmarkSession(CommonBenchmarkOptions options) {
+        options.validate();
+        this.options = options;
+        try {
+            directory =
+                    options.directory == null
+                            ? Files.createTempDirectory("weir-compare-")
+                            : Files.createDirectories(options.directory.toAbsolutePath());
+            try (var files = Files.list(directory)) {
+                if (files.findAny().isPresent()) {
+                    throw new ComparisonException(
+                            "--dir %s is not empty: name one that is".formatted(directory));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        processes = new ChildProcessManager(directory);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+    }
+
+    ChildProcessManager processes() {
+        return processes;
+    }
+
+    CommonBenchmarkOptions options() {
+        return options;
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /// Starts Weir's nodes.
+    WeirSystemUnderTest startWeir(int nodes) {
+        progress("starting %d Weir nodes", nodes);
+        var home = directory.resolve(WeirSystemUnderTest.NAME);
+        return options.weirBinary == null
+                ? WeirSystemUnderTest.buildAndStart(processes, nodes, home)
+                : new WeirSystemUnderTest(
+                        processes,
+                        options.weirBinary.toAbsolutePath().toString(),
+                        Map.of(),
+                        nodes,
+                        home);
+    }
+
+    /// Starts the cluster that Weir is measured against: Kafka, or another build of Weir.
+    SystemUnderTest startReference(int nodes, KafkaBenchmarkOptions kafka) {
+        if (options.baselineBinary == null) {
+            return startKafka(nodes, kafka);
+        }
+        progress("starting %d nodes of %s", nodes, options.baselineBinary);
+        var binary = options.baselineBinary.toAbsolutePath().toString();
+        var baseline =
+                new WeirSystemUnderTest(
+                        processes, binary, Map.of(), nodes, directory.resolve("before"));
+        return kafka.usesKafkaClientsForWeir()
+                ? baseline.withKafkaClients(kafka.client())
+                : baseline;
+    }
+
+    /// The same, loaded as the options want.
+    WeirSystemUnderTest startWeir(int nodes, KafkaBenchmarkOptions kafka) {
+        var weir = startWeir(nodes);
+        return kafka.usesKafkaClientsForWeir() ? weir.withKafkaClients(kafka.client()) : weir;
+    }
+
+    /// Starts Kafka's nodes.
+    private KafkaSystemUnderTest startKafka(int nodes, KafkaBenchmarkOptions kafka) {
+        var client = kafka.client();
+        progress("starting %d Kafka nodes", nodes);
+        return new KafkaSystemUnderTest(
+                processes, nodes, directory.resolve("kafka"), kafka.config, client);
+    }
+
+    /// @param gigabytes that are about to be written, all replicas together
+    /// @throws ComparisonException the disk has no room for them
+    void checkDisk(double gigabytes) {
+        try {
+            var free = Files.getFileStore(directory).getUsableSpace() / 1e9;
+            if (free < gigabytes + SPARE_GB) {
+                throw new ComparisonException(
+                        "%.1f GB are free at %s and a load needs %.1f: use --dir on a larger disk,"
+                                        .formatted(free, directory, gigabytes + SPARE_GB)
+                                + " less --warm-gb or fewer --records");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Deletes a topic that has served, unless all are kept to the end.
+    void deleteTopic(SystemUnderTest system, String topic) {
+        if (!options.keepTopics) {
+            system.deleteTopic(topic);
+        }
+    }
+
+    /// Says what goes on, on standard error.
+    void progress(String format, Object... arguments) {
+        System.err.printf(format + "%n", arguments);
+    }
+
+    /// Prints lines for people.
+    void print(List<String> lines) {
+        if (options.output == CommonBenchmarkOptions.OutputFormat.TEXT) {
+            lines.forEach(System.out::println);
+        }
+    }
+
+    /// Prints the JSON line.
+    void printJson(Map<String, Object> result) {
+        try {
+            var line = JSON.writeValueAsString(result);
+            if (options.jsonFile != null) {
+                Files.writeString(
+                        options.jsonFile,
+                        line + "\n",
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.APPEND);
+            }
+            System.out.println(line);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException(e);
+        } catch (IOException e) {
+            throw new ComparisonException("cannot write --json-file " + options.jsonFile, e);
+        }
+    }
+
+    @Override
+    public void close() {
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        cleanUp();
+    }
+
+    private void cleanUp() {
+        processes.close();
+        if (options.keepDirectory) {
+            progress("data and logs are in %s", directory);
+            return;
+        }
+        try (var files = Files.walk(directory)) {
+            for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(file);
+            }
+        } catch (IOException e) {
+            progress("warning: %s is not removed: %s", directory, e);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare;
+
+import dev.weir.compare.load.KafkaConsumeLoadGenerator;
+import dev.weir.compare.load.KafkaLatencyLoadGenerator;
+import dev.weir.compare.load.KafkaProduceLoadGenerator;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/// Kafka's own clients, against whichever cluster speaks their protocol.
+///
+/// @param bootstrap where they connect
+record KafkaClientLauncher(ChildProcessManager processes, String bootstrap, ClientKind client) {
+
+    /// Which programs load it.
+    enum ClientKind {
+        /// Of this package: they make and count records in the way `weir bench` does.
+        SAME,
+        /// Kafka's own `ProducerPerformance` and `ConsumerPerformance`, as most people run it. The
+        /// first makes every byte of every record anew, which is CPU of the client.
+        PERF_TOOL
+    }
+
+    private static final Pattern SENT =
+            Pattern.compile("(\\d+) records sent, ([\\d.]+) records/sec.*");
+
+    private static final List<String> CLIENT_HEAP = List.of("-Xmx512m");
+
+    SystemUnderTest.ThroughputResult produce(SystemUnderTest.ThroughputWorkload load) {
+        if (client == ClientKind.SAME) {
+            return runLoadGenerator(KafkaProduceLoadGenerator.class, load);
+        }
+        var result =
+                run(
+                        "kafka-produce",
+                        "org.apache.kafka.tools.ProducerPerformance",
+                        "--topic",
+                        load.topic(),
+                        "--num-records",
+                        String.valueOf(load.records()),
+                        "--record-size",
+                        String.valueOf(load.recordSize()),
+                        "--throughput",
+                        "-1",
+                        "--producer-props",
+                        "bootstrap.servers=" + bootstrap,
+                        "acks=all",
+                        "linger.ms=5",
+                        "batch.size=262144",
+                        "enable.idempotence=true",
+                        "compression.type=none");
+        var last =
+                result.lines().stream()
+                        .map(SENT::matcher)
+                        .filter(matcher -> matcher.matches())
+                        .reduce((first, second) -> second)
+                        .orElseThrow(
+                                () ->
+                                        new ComparisonException(
+                                                "ProducerPerformance reported no total"));
+        return new SystemUnderTest.ThroughputResult(
+                Long.parseLong(last.group(1)),
+                Double.parseDouble(last.group(2)),
+                result.cpuSeconds());
+    }
+
+    SystemUnderTest.ThroughputResult consume(SystemUnderTest.ThroughputWorkload load) {
+        if (client == ClientKind.SAME) {
+            return runLoadGenerator(KafkaConsumeLoadGenerator.class, load);
+        }
+        var group = load.group().isEmpty() ? UUID.randomUUID().toString() : load.group();
+        var result =
+                run(
+                        "kafka-consume",
+                        "org.apache.kafka.tools.ConsumerPerformance",
+                        "--bootstrap-server",
+                        bootstrap,
+                        "--group",
+                        group,
+                        "--topic",
+                        load.topic(),
+                        "--num-records",
+                        String.valueOf(load.records()),
+                        "--timeout",
+                        "60000");
+        // start, end, MB, MB/s, records, records/s, rebalance ms, fetch ms, fetch MB/s, fetch r/s
+        var fields = result.lastLine().split(",");
+        var records = Long.parseLong(fields[4].strip());
+        var fetchSeconds = Long.parseLong(fields[7].strip()) / 1e3;
+        return new SystemUnderTest.ThroughputResult(
+                records, records / fetchSeconds, result.cpuSeconds());
+    }
+
+    SystemUnderTest.LatencyResult latency(SystemUnderTest.LatencyWorkload load) {
+        var result =
+                run(
+                        "kafka-latency",
+                        KafkaLatencyLoadGenerator.class.getName(),
+                        bootstrap,
+                        load.topic(),
+                        String.valueOf(load.partitions()),
+                        String.valueOf(load.recordSize()),
+                        String.valueOf(load.isOneInFlight() ? 0 : load.rate()),
+                        String.valueOf(load.warmUpSeconds()),
+                        String.valueOf(load.seconds()),
+                        load.group());
+        var json = WeirSystemUnderTest.parse(result.lastLine());
+        return new SystemUnderTest.LatencyResult(
+                json.get("records").asLong(),
+                json.get("p50").asDouble(),
+                json.get("p99").asDouble(),
+                json.get("p999").asDouble(),
+                json.get("max").asDouble());
+    }
+
+    private SystemUnderTest.ThroughputResult runLoadGenerator(
+            Class<?> main, SystemUnderTest.ThroughputWorkload load) {
+        var result =
+                run(
+                        "kafka-client",
+                        main.getName(),
+                        bootstrap,
+                        load.topic(),
+                        String.valueOf(load.recordSize()),
+                        String.valueOf(load.records()),
+                        load.group());
+        var json = WeirSystemUnderTest.parse(result.lastLine());
+        return new SystemUnderTest.ThroughputResult(
+                json.get("records").asLong(),
+                json.get("recordsPerSecond").asDouble(),
+                result.cpuSeconds());
+    }
+
+    private ChildProcessManager.ProcessResult run(String name, String main, String... arguments) {
+        var options = new ArrayList<>(CLIENT_HEAP);
+        options.addAll(KafkaBenchmarkCluster.JVM_OPTIONS);
+        var command = KafkaBenchmarkCluster.javaCommand("log4j2.xml", options);
+        command.add(main);
+        command.addAll(List.of(arguments));
+        return processes.run(name, command, Map.of());
+    }
+}

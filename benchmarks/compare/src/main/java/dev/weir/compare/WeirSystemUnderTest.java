@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/// Weir, through its command line alone: `weir dev` and `weir bench`.
+final class WeirSystemUnderTest implements SystemUnderTest {
+
+    /// As the figures call the build that is measured.
+    static final String NAME = "weir";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final ChildProcessManager processes;
+    private final String name;
+    private final String binary;
+    private final String version;
+    private final Map<String, String> environment;
+    private final SortedMap<Integer, Long> pids = new TreeMap<>();
+    private final Map<Integer, Path> configs = new HashMap<>();
+    private final List<Path> dataDirectories = new ArrayList<>();
+    private final Map<String, String> topicIds = new HashMap<>();
+    private @Nullable KafkaClientLauncher kafka;
+
+    /// Starts a cluster of processes and waits until it serves.
+    ///
+    /// @param binary the one file
+    /// @param directory of its data; its last name is the product's in the figures
+    /// @param extraEnvironment what all its processes get besides this process's own
+    WeirSystemUnderTest(
+            ChildProcessManager processes,
+            String binary,
+            Map<String, String> extraEnvironment,
+            int nodes,
+            Path directory) {
+        this.processes = processes;
+        this.name = directory.getFileName().toString();
+        this.binary = binary;
+        // Unpacks itself too, if it has not yet.
+        this.version =
+                String.join(
+                        ", ",
+                        processes
+                                .run("weir-version", List.of(binary, "--version"), extraEnvironment)
+                                .lines());
+        var dev =
+                processes.startPiped(
+                        List.of(
+                                binary,
+                                "dev",
+                                "--nodes",
+                                String.valueOf(nodes),
+                                "--dir",
+                                directory.toString(),
+                                "--base-port",
+                                "0"),
+                        extraEnvironment,
+                        directory.resolveSibling(name + "-dev.err"));
+        var ready = readyLine(dev);
+        for (var node : ready.get("nodes")) {
+            pids.put(node.get("id").asInt(), node.get("pid").asLong());
+            configs.put(node.get("id").asInt(), Path.of(node.get("config").asText()));
+            dataDirectories.add(Path.of(node.get("dataDir").asText()));
+        }
+        environment = new HashMap<>(extraEnvironment);
+        environment.put("WEIR_BOOTSTRAP", ready.get("bootstrap").asText());
+    }
+
+    /// Builds Weir if a source is newer, and starts the file that was built: not the script, which
+    /// looks at all sources at every start.
+    static WeirSystemUnderTest buildAndStart(
+            ChildProcessManager processes, int nodes, Path directory) {
+        var root = Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
+        processes.run(
+                "weir-build", List.of(root.resolve("weir").toString(), "--version"), Map.of());
+        var target = root.resolve("broker-node/target");
+        return new WeirSystemUnderTest(
+                processes,
+                target.resolve("weir").toString(),
+                Map.of("WEIR_CACHE_DIR", target.resolve("unpacked").toString()),
+                nodes,
+                directory);
+    }
+
+    /// From now on Kafka's clients load it.
+    WeirSystemUnderTest withKafkaClients(KafkaClientLauncher.ClientKind client) {
+        kafka = new KafkaClientLauncher(processes, environment.get("WEIR_BOOTSTRAP"), client);
+        return this;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public String describe() {
+        return "%s (%s), %d nodes%s"
+                .formatted(
+                        version,
+                        binary,
+                        pids.size(),
+                        kafka == null ? "" : ", loaded by Kafka's clients");
+    }
+
+    @Override
+    public List<Long> nodePids() {
+        return List.copyOf(pids.values());
+    }
+
+    @Override
+    public void createTopic(TopicSpec topic) {
+        var created =
+                run(
+                        "topic",
+                        "create",
+                        topic.name(),
+                        "--partitions",
+                        String.valueOf(topic.partitions()),
+                        "--replication-factor",
+                        String.valueOf(topic.replicas()),
+                        "--config",
+                        "durability=" + (topic.isFsync() ? "fsync" : "replicated"),
+                        "--config",
+                        "min.insync.replicas=" + topic.minInSync(),
+                        "--output",
+                        "json");
+        topicIds.put(topic.name(), parse(created.lastLine()).get("topicId").asText());
+        awaitInSync(topic.name());
+    }
+
+    private void awaitInSync(String topic) {
+        WaitUtils.until(
+                "all replicas of " + topic + " in sync",
+                () ->
+                        stream(describeTopic(topic).get("partitions"))
+                                .allMatch(
+                                        partition ->
+                                                partition.get("isr").size()
+                                                                == partition.get("replicas").size()
+                                                        && !partition.get("leader").isNull()));
+    }
+
+    @Override
+    public String bootstrap() {
+        return environment.get("WEIR_BOOTSTRAP");
+    }
+
+    @Override
+    public Runnable killLeader(String topic) {
+        int leader = describeTopic(topic).get("partitions").get(0).get("leader").asInt();
+        ProcessHandle.of(pids.get(leader)).ifPresent(ProcessHandle::destroyForcibly);
+        return () -> {
+            var config = configs.get(leader);
+            var command = List.of(binary, "server", "--config", config.toString());
+            var started =
+                    processes.start(command, environment, config.resolveSibling("server.log"));
+            pids.put(leader, started.pid());
+            awaitInSync(topic);
+        };
+    }
+
+    @Override
+    public void deleteTopic(String topic) {
+        run("topic", "delete", topic);
+        var id = topicIds.remove(topic);
+        WaitUtils.untilFilesDeleted(dataDirectories, dashed(id) + "-");
+    }
+
+    @Override
+    public long storedRecords(String topic) {
+        return stream(describeTopic(topic).get("partitions"))
+                .mapToLong(partition -> partition.get("highWatermark").asLong())
+                .sum();
+    }
+
+    @Override
+    public ThroughputResult produce(ThroughputWorkload load) {
+        if (kafka != null) {
+            return kafka.produce(load);
+        }
+        return toThroughputResult(
+                bench(
+                        "produce",
+                        load,
+                        "--acks",
+                        "all",
+                        "--linger-ms",
+                        "5",
+                        "--batch-bytes",
+                        "262144",
+                        "--compression",
+                        "none"));
+    }
+
+    @Override
+    public ThroughputResult consume(ThroughputWorkload load) {
+        if (kafka != null) {
+            return kafka.consume(load);
+        }
+        return toThroughputResult(bench("consume", load, "--group=" + load.group()));
+    }
+
+    @Override
+    public LatencyResult latency(LatencyWorkload load) {
+        if (kafka != null) {
+            return kafka.latency(load);
+        }
+        var arguments = new ArrayList<>(List.of("bench", "latency", "--topic", load.topic()));
+        arguments.addAll(List.of("--record-size", String.valueOf(load.recordSize())));
+        arguments.addAll(List.of("--warm-up-seconds", String.valueOf(load.warmUpSeconds())));
+        arguments.addAll(List.of("--seconds", String.valueOf(load.seconds())));
+        arguments.addAll(List.of("--acks", "all", "--linger-ms", "0", "--group=" + load.group()));
+        if (load.isOneInFlight()) {
+            arguments.add("--one-in-flight");
+        } else {
+            arguments.addAll(List.of("--rate", String.valueOf(load.rate())));
+        }
+        var json = parse(run(arguments.toArray(String[]::new)).lastLine());
+        var latency = json.get("latencyMs");
+        return new LatencyResult(
+                json.get("records").asLong(),
+                latency.get("p50").asDouble(),
+                latency.get("p99").asDouble(),
+                latency.get("p999").asDouble(),
+                latency.get("max").asDouble());
+    }
+
+    /// Runs `weir bench` on a load.
+    ///
+    /// @param extraOptions options
+    /// @return its last line, and its CPU
+    ChildProcessManager.ProcessResult bench(
+            String subcommand, ThroughputWorkload load, String... extraOptions) {
+        var arguments = new ArrayList<>(List.of("bench", subcommand, "--topic", load.topic()));
+        arguments.addAll(List.of("--records", String.valueOf(load.records())));
+        arguments.addAll(List.of("--record-size", String.valueOf(load.recordSize())));
+        arguments.addAll(List.of(extraOptions));
+        return run(arguments.toArray(String[]::new));
+    }
+
+    static JsonNode parse(String line) {
+        try {
+            return JSON.readTree(line);
+        } catch (JsonProcessingException e) {
+            throw new ComparisonException(
+                    "this is not the JSON line that was expected: " + line, e);
+        }
+    }
+
+    private static ThroughputResult toThroughputResult(ChildProcessManager.ProcessResult result) {
+        var json = parse(result.lastLine());
+        return new ThroughputResult(
+                json.get("records").asLong(),
+                json.get("recordsPerSecond").asDouble(),
+                result.cpuSeconds());
+    }
+
+    private JsonNode describeTopic(String topic) {
+        return parse(run("topic", "describe", topic, "--output", "json").lastLine());
+    }
+
+    private ChildProcessManager.ProcessResult run(String... arguments) {
+        var command = new ArrayList<>(List.of(binary));
+        command.addAll(List.of(arguments));
+        return processes.run("weir-" + arguments[0] + "-" + arguments[1], command, environment);
+    }
+
+    private static JsonNode readyLine(Process dev) {
+        try {
+            var reader = dev.inputReader();
+            for (var line = reader.readLine(); line != null; line = reader.readLine()) {
+                if (line.startsWith("{\"ready\"")) {
+                    return parse(line);
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        throw new ComparisonException("weir dev did not start: see its .err file in --dir");
+    }
+
+    private static Stream<JsonNode> stream(JsonNode array) {
+        return StreamSupport.stream(array.spliterator(), false);
+    }
+
+    /// A topic id as the names of directories have it.
+    private static String dashed(String id) {
+        return id.contains("-")
+                ? id
+                : id.replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
+    }
+}

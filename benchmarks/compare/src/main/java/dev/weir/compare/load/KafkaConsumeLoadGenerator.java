@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare.load;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/// A program: what `weir bench consume` does, with Kafka's consumer: every record decoded, no value
+/// copied.
+///
+/// Arguments: bootstrap, topic, record size (not used), records, and the group of which it is the
+/// only member; without one it assigns itself all partitions. Prints one JSON line.
+public final class KafkaConsumeLoadGenerator {
+
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(10);
+
+    /// That of Kafka's own ConsumerPerformance; the default is 64 KiB.
+    private static final int SOCKET_BYTES = 2 * 1024 * 1024;
+
+    private KafkaConsumeLoadGenerator() {}
+
+    /// Runs it; exit code 1 if there are fewer records.
+    public static void main(String[] arguments) {
+        var topic = arguments[1];
+        var expectedRecords = Long.parseLong(arguments[3]);
+        var group = arguments[4];
+        var count = 0L;
+        var bytes = 0L;
+        double seconds;
+        try (var consumer =
+                new KafkaConsumer<>(
+                        KafkaConsumerSetup.config(
+                                arguments[0],
+                                group,
+                                Map.of(ConsumerConfig.RECEIVE_BUFFER_CONFIG, SOCKET_BYTES)),
+                        new ByteBufferDeserializer(),
+                        new ByteBufferDeserializer())) {
+            var partitions =
+                    consumer.partitionsFor(topic).stream()
+                            .map(partition -> new TopicPartition(topic, partition.partition()))
+                            .toList();
+            var startNs = System.nanoTime();
+            if (group.isEmpty()) {
+                consumer.assign(partitions);
+                consumer.seekToBeginning(partitions);
+            } else {
+                consumer.subscribe(List.of(topic));
+            }
+            while (count < expectedRecords) {
+                var records = consumer.poll(POLL_TIMEOUT);
+                if (records.isEmpty()) {
+                    System.err.printf("error: the topic has only %d records%n", count);
+                    System.exit(1);
+                }
+                for (var record : records) {
+                    bytes += record.value() == null ? 0 : record.value().remaining();
+                    count++;
+                }
+            }
+            seconds = (System.nanoTime() - startNs) / 1e9;
+        }
+        System.out.printf(
+                Locale.ROOT,
+                "{\"records\":%d,\"bytes\":%d,\"recordsPerSecond\":%.3f}%n",
+                count,
+                bytes,
+                count / seconds);
+    }
+}

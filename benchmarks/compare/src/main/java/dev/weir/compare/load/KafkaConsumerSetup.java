@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare.load;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Kafka's consumers as members of a group, or by themselves. Stateless.
+final class KafkaConsumerSetup {
+
+    private KafkaConsumerSetup() {}
+
+    /// What a consumer needs: of a group, automatic commits, and the protocol that is its default.
+    ///
+    /// @param group empty: none
+    static Map<String, Object> config(
+            String bootstrap, String group, Map<String, Object> overrides) {
+        var config = new HashMap<>(overrides);
+        config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
+        config.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, !group.isEmpty());
+        config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        if (!group.isEmpty()) {
+            config.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+        }
+        return config;
+    }
+
+    /// Reads the partitions from their ends on; comes back when it is where they are.
+    static void startAtEnd(
+            KafkaConsumer<?, ?> consumer,
+            String topic,
+            Collection<TopicPartition> partitions,
+            String group) {
+        if (group.isEmpty()) {
+            consumer.assign(partitions);
+        } else {
+            consumer.subscribe(List.of(topic));
+            while (consumer.assignment().size() < partitions.size()) {
+                consumer.poll(Duration.ofMillis(10));
+            }
+        }
+        consumer.seekToEnd(partitions);
+        partitions.forEach(consumer::position);
+    }
+}

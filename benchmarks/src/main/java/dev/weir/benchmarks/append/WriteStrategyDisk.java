@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.benchmarks.append;
+
+import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.disk.MappedBytes;
+import dev.weir.log.disk.RealDisk;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
+
+/// The real disk, but for how a log's space is made and filled.
+final class WriteStrategyDisk implements Disk {
+
+    private static final long PAGE = 4096;
+
+    private final Disk disk = new RealDisk();
+    private final WriteStrategy strategy;
+    private final long maxMappedBytes;
+    private final LongAdder prepared = new LongAdder();
+    private final LongAdder mappedWrites = new LongAdder();
+    private final List<Integer> descriptors = new CopyOnWriteArrayList<>();
+
+    /// @param maxMappedBytes no file grows larger
+    WriteStrategyDisk(WriteStrategy strategy, long maxMappedBytes) {
+        this.strategy = strategy;
+        this.maxMappedBytes = maxMappedBytes;
+    }
+
+    /// Bytes that were copied into mappings.
+    long mappedWriteBytes() {
+        return mappedWrites.sum();
+    }
+
+    /// Bytes that were written where space had been prepared.
+    long preparedBytes() {
+        return prepared.sum();
+    }
+
+    /// Descriptors of all log files that were ever made. They stay open.
+    List<Integer> descriptors() {
+        return descriptors;
+    }
+
+    @Override
+    public DiskFile create(Path file) {
+        var created = disk.create(file);
+        var name = file.toString();
+        if (!name.endsWith(".log") && !name.endsWith(".prepared")) {
+            return created;
+        }
+        try {
+            var descriptor = LinuxSystemCalls.open(file);
+            descriptors.add(descriptor);
+            return new StrategyFile(created, descriptor);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public DiskFile open(Path file) {
+        return disk.open(file);
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return disk.exists(path);
+    }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return disk.isDirectory(path);
+    }
+
+    @Override
+    public Optional<FileStatus> status(Path file) {
+        return disk.status(file);
+    }
+
+    @Override
+    public List<Path> list(Path directory) {
+        return disk.list(directory);
+    }
+
+    @Override
+    public void createDirectories(Path directory) {
+        disk.createDirectories(directory);
+    }
+
+    @Override
+    public void rename(Path from, Path to) {
+        disk.rename(from, to);
+    }
+
+    @Override
+    public void delete(Path path) {
+        disk.delete(path);
+    }
+
+    @Override
+    public void syncDirectory(Path directory) {
+        disk.syncDirectory(directory);
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return disk.usableBytes(directory);
+    }
+
+    @Override
+    public Lock lock(Path directory) {
+        return disk.lock(directory);
+    }
+
+    private final class StrategyFile implements DiskFile {
+
+        private final DiskFile file;
+        private final int descriptor;
+        private @Nullable MemorySegment memory;
+        private volatile long preparedToBytes;
+
+        StrategyFile(DiskFile file, int descriptor) throws IOException {
+            this.file = file;
+            this.descriptor = descriptor;
+            this.memory =
+                    strategy.mapped() ? LinuxSystemCalls.map(descriptor, maxMappedBytes) : null;
+        }
+
+        @Override
+        public Path path() {
+            return file.path();
+        }
+
+        @Override
+        public long sizeBytes() {
+            return file.sizeBytes();
+        }
+
+        @Override
+        public void allocate(long fromBytes, long toBytes) {
+            try {
+                switch (strategy.preallocation()) {
+                    case ZEROS, UNSYNCED -> file.allocate(fromBytes, toBytes);
+                    case ALLOCATED ->
+                            LinuxSystemCalls.fallocate(descriptor, fromBytes, toBytes - fromBytes);
+                    case HOLE -> LinuxSystemCalls.resize(descriptor, toBytes);
+                    case NONE -> throw new IllegalStateException("without a budget");
+                }
+                var mapped = memory;
+                if (mapped != null) {
+                    LinuxSystemCalls.populate(mapped, fromBytes / PAGE * PAGE, toBytes);
+                }
+                preparedToBytes = toBytes;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        public void write(long position, ByteBuffer... sources) {
+            var bytes = 0L;
+            for (var source : sources) {
+                bytes += source.remaining();
+            }
+            var mapped = memory;
+            if (position + bytes > preparedToBytes) {
+                file.write(position, sources);
+                return;
+            }
+            prepared.add(bytes);
+            if (mapped == null) {
+                file.write(position, sources);
+                return;
+            }
+            var writePosition = position;
+            for (var source : sources) {
+                var count = source.remaining();
+                MemorySegment.copy(MemorySegment.ofBuffer(source), 0, mapped, writePosition, count);
+                source.position(source.limit());
+                writePosition += count;
+            }
+            mappedWrites.add(bytes);
+        }
+
+        @Override
+        public int read(long position, ByteBuffer destination) {
+            return file.read(position, destination);
+        }
+
+        @Override
+        public void flush() {
+            file.flush();
+        }
+
+        @Override
+        public void trimTo(long sizeBytes) {
+            file.trimTo(sizeBytes);
+        }
+
+        @Override
+        public MappedBytes map(long bytes) {
+            return file.map(bytes);
+        }
+
+        @Override
+        public void close() {
+            var mapped = memory;
+            memory = null;
+            file.close();
+            if (mapped != null) {
+                try {
+                    LinuxSystemCalls.unmap(mapped);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.grpc.status.RemoteNodeReporter;
+import dev.weir.broker.health.HealthService;
+import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.LogBoundsFetcher;
+import dev.weir.broker.routing.NodeInfoClient;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.status.ClusterStatusCollector;
+import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.DiskSpaceReader;
+import dev.weir.broker.status.IncidentTracker;
+import dev.weir.broker.status.LocalNodeReporter;
+import dev.weir.broker.status.NodeMonitor;
+import dev.weir.broker.status.PeerMonitor;
+import dev.weir.broker.status.PeerReportClient;
+import dev.weir.broker.status.TrafficSampler;
+import dev.weir.mailbox.StreamTimer;
+
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Wires the survey of the nodes and the health service, and starts their monitors.
+///
+/// @param incidents the caller subscribes it to the metadata
+record ClusterStatusWiring(
+        ClusterStatusService statusService, HealthService health, IncidentTracker incidents) {
+
+    static ClusterStatusWiring start(
+            ServiceWiring.Dependencies dependencies,
+            AccessControl access,
+            ForwardingResources forwarding,
+            NodeInfoClient nodeClient) {
+        var metadata = dependencies.metadata();
+        var disks = new DiskSpaceReader(directories(dependencies.config()));
+        var reporters = new RemoteNodeReporter(nodeClient);
+        var collector =
+                new ClusterStatusCollector(
+                        localReporter(dependencies, disks, reporters, forwarding.timers()),
+                        reporters,
+                        metadata,
+                        new LogBoundsFetcher(forwarding, dependencies.partitions()),
+                        forwarding.timers());
+        var incidents = new IncidentTracker();
+        var health =
+                new HealthService(
+                        metadata,
+                        access,
+                        new EffectiveConfigs(dependencies.config()),
+                        incidents,
+                        collector,
+                        dependencies.config().kafkaAdvertisedAddress() != null);
+        ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
+        return new ClusterStatusWiring(
+                new ClusterStatusService(metadata, access, collector), health, incidents);
+    }
+
+    private static LocalNodeReporter localReporter(
+            ServiceWiring.Dependencies dependencies,
+            DiskSpaceReader disks,
+            PeerReportClient reporters,
+            StreamTimer timers) {
+        var metrics = dependencies.metrics();
+        int nodeId = dependencies.identity().nodeId();
+        var traffic = new TrafficSampler(metrics::producedBytes, metrics::fetchedBytes, timers);
+        traffic.start();
+        var peers = new PeerMonitor(nodeId, dependencies.metadata()::image, reporters, timers);
+        peers.start();
+        var monitor =
+                new NodeMonitor(
+                        new NodeMonitor.Sources(
+                                dependencies.metadata(),
+                                dependencies.assignedOffset()::offset,
+                                dependencies.partitions(),
+                                dependencies.oldestWorkMs(),
+                                disks,
+                                metrics,
+                                peers,
+                                dependencies.problems()),
+                        timers);
+        monitor.start();
+        return new LocalNodeReporter(
+                nodeId,
+                dependencies.identity().version(),
+                ManagementFactory.getRuntimeMXBean().getStartTime(),
+                dependencies.identity()::clockWarning,
+                dependencies.isGcOverloaded(),
+                disks,
+                monitor,
+                dependencies.partitions(),
+                dependencies.groups(),
+                traffic);
+    }
+
+    private static List<Path> directories(BrokerConfig config) {
+        var directories = new ArrayList<Path>();
+        directories.add(config.dataDir());
+        directories.addAll(config.extraDataDirs());
+        return directories;
+    }
+}

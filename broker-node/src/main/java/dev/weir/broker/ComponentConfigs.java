@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.ConfigException;
+import dev.weir.broker.config.HostPort;
+import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.net.NodeChannels;
+import dev.weir.log.LogDirectoryConfig;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.QuorumConfig;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.replica.shell.PartitionContext;
+import dev.weir.replica.storage.DataDirectory;
+import dev.weir.replica.storage.DataDirectoryConfig;
+import dev.weir.replica.storage.LogScrubber;
+import dev.weir.replica.storage.NodeStorageStartupState;
+import dev.weir.replica.storage.StorageException;
+
+import io.micrometer.core.instrument.MeterRegistry;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// One configuration, in the words of each part. Stateless.
+final class ComponentConfigs {
+
+    private static final int READER_THREADS = 2;
+
+    /// Unfinished calls of one connection of another node: each of its clients' streams may need
+    /// one here.
+    private static final int MAX_INTERNAL_CALLS = 16_384;
+
+    private static final FileDescriptorLimits DESCRIPTORS = FileDescriptorLimits.ofThisProcess();
+
+    /// The default credit of a produce stream, unless one message may be larger.
+    private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
+
+    /// Another node that answers no ping for so long is gone.
+    private static final long NODE_PING_TIMEOUT_MS = 1_500;
+
+    /// A client whose connection broke is back in a moment, or its process is gone.
+    private static final long GROUP_RECONNECT_MS = 500;
+
+    private static final int MAX_GROUP_MEMBERS = 5_000;
+
+    private static final long MIN_METADATA_DISK_FREE_BYTES = 16L << 20;
+
+    private ComponentConfigs() {}
+
+    /// The configuration with the cluster that the node's directories name, if it names none. What
+    /// they say is compared with it when they are opened.
+    static BrokerConfig withClusterId(BrokerConfig config) {
+        if (config.find(BrokerConfigKey.CLUSTER_ID) != null) {
+            return config;
+        }
+        return DataDirectory.identityOf(config.dataDir())
+                .map(identity -> config.withClusterId(identity.clusterId()))
+                .orElseThrow(() -> new StorageException.NotFormatted(config.dataDir()));
+    }
+
+    static DataDirectoryConfig dataDirectory(BrokerConfig config) {
+        return new DataDirectoryConfig(
+                config.dataDir(),
+                config.clusterId(),
+                config.nodeId(),
+                config.workerThreads(),
+                READER_THREADS,
+                config.get(BrokerConfigKey.FLUSH_THREADS),
+                config.workerThreads(),
+                PartitionContext.MAX_BATCH_BYTES,
+                config.get(BrokerConfigKey.REPLICA_LAG_TIME_MAX_MS),
+                config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),
+                LogDirectoryConfig.DEFAULT.withMaxOpenFiles(DESCRIPTORS.logFiles()),
+                new LogScrubber.Rate(
+                        config.get(BrokerConfigKey.LOG_SCRUB_BYTES_PER_SECOND),
+                        config.get(BrokerConfigKey.LOG_SCRUB_INTERVAL_MS)));
+    }
+
+    /// @throws ConfigException the configuration names no voters
+    static QuorumConfig quorum(BrokerConfig config, MeterRegistry meters) {
+        if (config.quorumVoters().isEmpty()) {
+            throw new ConfigException(
+                    "quorum.voters is missing: list every voter, each as 'weir format' printed it");
+        }
+        var address = config.quorumListenAddress();
+        return new QuorumConfig(
+                config.metadataDir(),
+                config.nodeId(),
+                config.clusterId(),
+                new QuorumConfig.Listener(address.host(), address.port()),
+                voters(config),
+                tuning(config),
+                meters);
+    }
+
+    private static List<QuorumConfig.Voter> voters(BrokerConfig config) {
+        var voters = new ArrayList<QuorumConfig.Voter>();
+        for (var voter : config.quorumVoters()) {
+            var directoryId = voter.directoryId();
+            if (directoryId == null) {
+                // The sole voter, which is this node.
+                var identity = MetadataQuorum.identityOf(config.metadataDir());
+                if (identity.isEmpty()) {
+                    return List.of();
+                }
+                directoryId = identity.get().directoryId();
+            }
+            var address = voter.address();
+            voters.add(
+                    new QuorumConfig.Voter(
+                            voter.nodeId(), directoryId, address.host(), address.port()));
+        }
+        return voters;
+    }
+
+    private static QuorumConfig.Tuning tuning(BrokerConfig config) {
+        var controller = ControllerSettings.DEFAULT;
+        return new QuorumConfig.Tuning(
+                Math.toIntExact(config.get(BrokerConfigKey.QUORUM_ELECTION_TIMEOUT_MS)),
+                QuorumConfig.SnapshotConfig.DEFAULT,
+                new QuorumConfig.HistoryConfig(
+                        config.get(BrokerConfigKey.METADATA_HISTORY_MS),
+                        config.get(BrokerConfigKey.METADATA_HISTORY_BYTES)),
+                MIN_METADATA_DISK_FREE_BYTES,
+                new ControllerSettings(
+                        config.get(BrokerConfigKey.BROKER_SESSION_TIMEOUT_MS),
+                        controller.tickMs(),
+                        controller.reactivateDelayMs(),
+                        controller.maxInFlightBatches(),
+                        controller.maxInFlightBytes(),
+                        controller.maxWaitingCommands(),
+                        controller.defaultPartitions(),
+                        controller.maxPartitionsPerBatch(),
+                        controller.maxReplicasPerBroker()));
+    }
+
+    static ControllerCommand.RegisterBroker registration(
+            BrokerConfig config, NodeStorageStartupState start) {
+        return new ControllerCommand.RegisterBroker(
+                config.nodeId(),
+                start.incarnation(),
+                0,
+                endpoint(config.advertisedAddress()),
+                endpoint(config.internalAdvertisedAddress()),
+                Optional.ofNullable(config.find(BrokerConfigKey.BROKER_RACK)),
+                start.directories(),
+                FeatureLevelSet.WEIR_VERSION_LEVEL,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                start.isSameBoot(),
+                start.unverified(),
+                start.recentIncarnations(),
+                start.stale(),
+                start.offline());
+    }
+
+    static GrpcServer.ListenerConfig listener(BrokerConfig config) {
+        return new GrpcServer.ListenerConfig(
+                config.listenAddress().toSocketAddress(),
+                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
+                config.get(BrokerConfigKey.CONNECTION_CALLS_MAX),
+                Math.min(
+                        config.get(BrokerConfigKey.MAX_CONNECTIONS),
+                        DESCRIPTORS.clientConnections()),
+                config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS)
+                        - GrpcServer.KEEP_ALIVE_TIME_MS
+                        - 2 * GROUP_RECONNECT_MS,
+                GrpcServer.PeerType.CLIENTS,
+                config.clusterId());
+    }
+
+    static GrpcServer.ListenerConfig internalListener(BrokerConfig config) {
+        return new GrpcServer.ListenerConfig(
+                config.internalListenAddress().toSocketAddress(),
+                NodeChannels.MAX_MESSAGE_BYTES,
+                MAX_INTERNAL_CALLS,
+                DESCRIPTORS.nodeConnections(),
+                NODE_PING_TIMEOUT_MS,
+                GrpcServer.PeerType.NODES,
+                config.clusterId());
+    }
+
+    static GroupSettings groups(BrokerConfig config) {
+        var retention = ConfigKeys.OFFSETS_RETENTION_MS;
+        return new GroupSettings(
+                config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS),
+                GROUP_RECONNECT_MS,
+                MAX_GROUP_MEMBERS,
+                Long.parseLong(
+                        config.dynamicDefaults()
+                                .getOrDefault(retention.name(), retention.defaultText())));
+    }
+
+    static ApiLimits limits(BrokerConfig config) {
+        return new ApiLimits(
+                config.get(BrokerConfigKey.MESSAGE_MAX_BYTES),
+                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
+                produceCreditBytes(config),
+                config.get(BrokerConfigKey.STREAM_IDLE_MS),
+                config.get(BrokerConfigKey.STREAM_SUBSCRIPTIONS_MAX),
+                config.get(BrokerConfigKey.FETCH_CREDIT_MAX_BYTES),
+                config.get(BrokerConfigKey.REQUEST_PARTITIONS_MAX),
+                config.get(BrokerConfigKey.READ_MAX_BYTES));
+    }
+
+    private static long produceCreditBytes(BrokerConfig config) {
+        var configured = config.find(BrokerConfigKey.PRODUCE_CREDIT_BYTES);
+        return configured != null
+                ? configured
+                : Math.max(
+                        PRODUCE_CREDIT_BYTES, config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES));
+    }
+
+    static Endpoint endpoint(HostPort address) {
+        return new Endpoint(address.host(), address.port());
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.HostPort;
+import dev.weir.broker.console.ConsoleServer;
+import dev.weir.broker.console.OriginValidator;
+import dev.weir.broker.grpc.InProcessGrpcServer;
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.security.Principal;
+import dev.weir.client.WeirClient;
+
+import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.UncheckedIOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/// A node's console with its own way to the node's services.
+record EmbeddedConsole(
+        ConsoleServer server,
+        WeirClient client,
+        ManagedChannel channel,
+        InProcessGrpcServer inProcessServer)
+        implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EmbeddedConsole.class);
+
+    /// Where the console is if the configuration does not say.
+    private static final HostPort DEFAULT_ADDRESS = new HostPort("127.0.0.1", 9404);
+
+    /// @return empty if the configuration wants none, or names no address and the usual one is
+    ///   taken
+    /// @throws BrokerStartException the address that it names cannot be had
+    static Optional<EmbeddedConsole> open(
+            BrokerConfig config,
+            List<ServerServiceDefinition> services,
+            MetadataSource metadata,
+            NodeReadiness state) {
+        if (!config.get(BrokerConfigKey.CONSOLE_ENABLE)) {
+            return Optional.empty();
+        }
+        var configured = config.consoleAddress();
+        var address = configured == null ? DEFAULT_ADDRESS : configured;
+        var inProcessServer = new InProcessGrpcServer(services);
+        var channel = inProcessServer.connect();
+        var client = inProcessServer.client(Principal.ANONYMOUS);
+        try {
+            var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY_URL);
+            var dependencies =
+                    new ConsoleServer.Dependencies(
+                            services, channel, client, metadata, state, registry);
+            var server =
+                    new ConsoleServer(
+                            address.toSocketAddress(),
+                            originValidator(config, address),
+                            dependencies);
+            LOG.info("the console is at http://{}", address);
+            return Optional.of(new EmbeddedConsole(server, client, channel, inProcessServer));
+        } catch (UncheckedIOException e) {
+            client.close();
+            channel.shutdownNow();
+            inProcessServer.close();
+            if (configured != null) {
+                throw StartupErrors.cannotListen("console.address", address, e);
+            }
+            LOG.info("no console: {} is taken; console.address names another one", address);
+            return Optional.empty();
+        }
+    }
+
+    /// Allows `console.allowed.hosts`, the node's own host names, and that of the listener at
+    /// `address`.
+    static OriginValidator originValidator(BrokerConfig config, HostPort address) {
+        var names = new HashSet<>(config.get(BrokerConfigKey.CONSOLE_ALLOWED_HOSTS));
+        for (var each : List.of(address, config.listenAddress(), config.advertisedAddress())) {
+            names.add(each.host().toLowerCase(Locale.ROOT));
+        }
+        return new OriginValidator(Set.copyOf(names));
+    }
+
+    @Override
+    public void close() {
+        server.close();
+        client.close();
+        channel.shutdownNow();
+        inProcessServer.close();
+    }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.ReplicaDiskUsageService;
+import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupRouter;
+import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.kafka.KafkaAdapter;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.kafka.KafkaListenerContext;
+import dev.weir.broker.kafka.LeaderHintResolver;
+import dev.weir.broker.kafka.admin.AdminHandlerRegistrar;
+import dev.weir.broker.kafka.gateway.GatewayHandlerFactory;
+import dev.weir.broker.kafka.gateway.GatewayRouter;
+import dev.weir.broker.kafka.group.GroupHandlerRegistrar;
+import dev.weir.broker.kafka.records.AutoTopicCreator;
+import dev.weir.broker.kafka.records.DescribeProducersHandler;
+import dev.weir.broker.kafka.records.FetchHandler;
+import dev.weir.broker.kafka.records.InitProducerIdHandler;
+import dev.weir.broker.kafka.records.LeaderElectionWaiter;
+import dev.weir.broker.kafka.records.ListOffsetsHandler;
+import dev.weir.broker.kafka.records.MetadataHandler;
+import dev.weir.broker.kafka.records.OffsetForLeaderEpochHandler;
+import dev.weir.broker.kafka.records.ProduceHandler;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.common.Endpoint;
+
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// A handler for each kind of request of Kafka's clients, on the node's rooms.
+final class KafkaAdapterFactory {
+
+    private final ServiceWiring.Dependencies dependencies;
+    private final PartitionRouter router;
+    private final AccessControl access;
+    private final ProduceService produceService;
+    private final AdminServices admin;
+    private final QuorumReplicationService quorum;
+    private final StreamTimer timers;
+    private final GroupRouter groups;
+
+    KafkaAdapterFactory(
+            ServiceWiring.Dependencies dependencies,
+            PartitionRouter router,
+            AccessControl access,
+            ProduceService produceService,
+            AdminServices admin,
+            QuorumReplicationService quorum,
+            GroupRouter groups,
+            StreamTimer timers) {
+        this.groups = groups;
+        this.dependencies = dependencies;
+        this.router = router;
+        this.access = access;
+        this.produceService = produceService;
+        this.admin = admin;
+        this.quorum = quorum;
+        this.timers = timers;
+    }
+
+    /// Serves clients, or other nodes that are their gateways.
+    ///
+    /// @param loops where a gateway's connections to other nodes run
+    KafkaAdapter createAdapter(
+            KafkaListenerContext context, OpenStreamRegistry streams, EventLoops loops) {
+        var localHandlers = handlers(view(null));
+        var address = dependencies.config().kafkaAdvertisedAddress();
+        if (context.isInternal() || address == null) {
+            return new KafkaAdapter(context, localHandlers, streams);
+        }
+        var gatewayView = view(new Endpoint(address.host(), address.port()));
+        var nodes =
+                new GatewayRouter(
+                        gatewayView,
+                        localHandlers,
+                        loops.workers(),
+                        loops.channelType(),
+                        new GroupMembershipService(groups, router)::findCoordinator);
+        return new KafkaAdapter(
+                context, GatewayHandlerFactory.wrap(handlers(gatewayView), nodes), streams);
+    }
+
+    private KafkaClusterView view(@Nullable Endpoint gateway) {
+        var identity = dependencies.identity();
+        return new KafkaClusterView(
+                identity.nodeId(), identity.clusterId(), dependencies.metadata()::image, gateway);
+    }
+
+    /// @param node the cluster as the clients are to see it
+    private KafkaHandlerRegistry handlers(KafkaClusterView node) {
+        var handlers = new KafkaHandlerRegistry();
+        registerDataHandlers(handlers, node);
+        registerAdminHandlers(handlers, node);
+        GroupHandlerRegistrar.register(
+                handlers,
+                new GroupMembershipService(groups, router),
+                new LocalGroupService(groups),
+                groups.access(),
+                node);
+        return handlers;
+    }
+
+    private void registerAdminHandlers(KafkaHandlerRegistry handlers, KafkaClusterView node) {
+        var usages =
+                new ReplicaDiskUsageService(
+                        dependencies.identity().nodeId(),
+                        dependencies.metadata(),
+                        dependencies.partitions(),
+                        access);
+        var directories = new ArrayList<>(List.of(dependencies.config().dataDir()));
+        directories.addAll(dependencies.config().extraDataDirs());
+        new AdminHandlerRegistrar(admin, access, node, usages, quorum, directories)
+                .register(handlers);
+    }
+
+    private void registerDataHandlers(KafkaHandlerRegistry handlers, KafkaClusterView node) {
+        var leaderResolver = new LeaderHintResolver(node, dependencies.partitions());
+        long sessionBytes = MemoryLimits.of(dependencies.config()).clientBytes();
+        var topicCreator =
+                new AutoTopicCreator(
+                        admin.topics(), dependencies.config().autoCreateTopicsEnabled());
+        handlers.registerPipelined(
+                        KafkaApi.PRODUCE,
+                        ProduceRequestData::new,
+                        new ProduceHandler(produceService, leaderResolver, dependencies.metrics()))
+                .register(
+                        KafkaApi.FETCH,
+                        FetchRequestData::new,
+                        new FetchHandler(
+                                router,
+                                leaderResolver,
+                                timers,
+                                dependencies.metrics(),
+                                sessionBytes))
+                .register(
+                        KafkaApi.LIST_OFFSETS,
+                        ListOffsetsRequestData::new,
+                        new ListOffsetsHandler(router))
+                .register(
+                        KafkaApi.OFFSET_FOR_LEADER_EPOCH,
+                        OffsetForLeaderEpochRequestData::new,
+                        new OffsetForLeaderEpochHandler(router))
+                .register(
+                        KafkaApi.DESCRIBE_PRODUCERS,
+                        DescribeProducersRequestData::new,
+                        new DescribeProducersHandler(router))
+                .register(
+                        KafkaApi.METADATA,
+                        MetadataRequestData::new,
+                        new MetadataHandler(
+                                node,
+                                access,
+                                topicCreator,
+                                new LeaderElectionWaiter(
+                                        node, dependencies.peers()::isDisconnected, timers)))
+                .register(
+                        KafkaApi.INIT_PRODUCER_ID,
+                        InitProducerIdRequestData::new,
+                        new InitProducerIdHandler(dependencies.producerIds()));
+    }
+}

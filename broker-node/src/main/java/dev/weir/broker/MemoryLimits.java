@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.ListenerMemory;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.ResponseMemory;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.replica.core.ReplicationLane;
+
+/// Derives the memory limits of a node from `in.flight.memory.percent`.
+///
+/// That share of the heap is divided into thirds: requests of clients, requests forwarded by other
+/// nodes, and batches from leaders. A [MemoryBudget] may hold twice its limit when its queue is
+/// full, so each limit is half of its third.
+///
+/// Records on their way to consumers are mostly outside the heap. They may take the same share
+/// again: two thirds for clients and one third for other nodes. `Consume` streams decode on the
+/// heap, and may take half of the share. Responses without records have the same limits as records.
+///
+/// @param clientBytes the limit for produce requests of clients
+/// @param forwardedBytes the limit for produce requests that other nodes forward
+/// @param laneBytes the limit for each lane of batches from leaders
+record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
+
+    /// @param heapBytes the maximum size of the heap
+    static MemoryLimits of(long heapBytes, int percent) {
+        long limit = heapBytes / 100 * percent / 3 / 2;
+        return new MemoryLimits(limit, limit, limit / ReplicationLane.values().length);
+    }
+
+    static MemoryLimits of(BrokerConfig config) {
+        return of(
+                Runtime.getRuntime().maxMemory(),
+                config.get(BrokerConfigKey.IN_FLIGHT_MEMORY_PERCENT));
+    }
+
+    /// Creates the limit for consumer groups: an eighth of the heap, so that a node can also take
+    /// over the groups of two failed nodes.
+    static GroupMemoryBudget forGroups() {
+        return new GroupMemoryBudget(Runtime.getRuntime().maxMemory() / 8);
+    }
+
+    /// Creates the budgets of the client listener.
+    ListenerMemory forClients() {
+        return new ListenerMemory(
+                new MemoryBudget(clientBytes),
+                new MemoryBudget(clientBytes),
+                new FetchMemory(4 * clientBytes),
+                new ResponseMemory(4 * clientBytes, StreamTimer::nowMs));
+    }
+
+    /// Creates the limit for large batches in `Consume` streams.
+    FetchMemory forConsumeStreams() {
+        return new FetchMemory(3 * clientBytes);
+    }
+
+    /// Creates the limit for the subscriptions of all fetch streams.
+    MemoryBudget forSubscriptions() {
+        return new MemoryBudget(2 * clientBytes);
+    }
+
+    /// Creates the budgets of the internal listener.
+    ListenerMemory forNodes() {
+        return new ListenerMemory(
+                new MemoryBudget(forwardedBytes),
+                new MemoryBudget(forwardedBytes),
+                new FetchMemory(2 * forwardedBytes),
+                new ResponseMemory(2 * forwardedBytes, StreamTimer::nowMs));
+    }
+}

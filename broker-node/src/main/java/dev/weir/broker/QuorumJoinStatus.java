@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.HostPort;
+import dev.weir.broker.config.LoopbackCheck;
+import dev.weir.broker.config.VoterConfig;
+import dev.weir.broker.lifecycle.ConnectionCheck;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.QuorumStatus;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/// What a starting node waits for before it can register: that somebody leads the quorum, and that
+/// this node belongs to it. Both may need a person, who is told here.
+final class QuorumJoinStatus {
+
+    private final MetadataQuorum quorum;
+    private final BrokerConfig config;
+
+    QuorumJoinStatus(MetadataQuorum quorum, BrokerConfig config) {
+        this.quorum = quorum;
+        this.config = config;
+    }
+
+    /// How it stands now, in one line. May block for seconds, because it contacts the voters.
+    String describe() {
+        if (!quorum.isVoter()) {
+            return quorum.duplicateBlocker().orElseGet(this::describeWaitToBeAdded);
+        }
+        var leader = quorum.leaderHint();
+        return leader.isPresent()
+                ? "node "
+                        + leader.getAsInt()
+                        + " leads the metadata quorum"
+                        + describeLoopbackLeader(leader.getAsInt())
+                : quorum.admissionBlocker()
+                        .map(blocker -> blocker + describeAddressChange())
+                        .orElseGet(this::describeWaitForMajority);
+    }
+
+    /// Returns a problem if this node connects to a voter on another host at a loopback address.
+    /// That voter can keep leading, but cannot rejoin once it has stopped. Does not block.
+    Optional<NodeProblem> loopbackVoter() {
+        var image = quorum.image();
+        var localHost = config.internalAdvertisedAddress().host();
+        return quorum.status().voters().stream()
+                .filter(voter -> voter.nodeId() != config.nodeId())
+                .flatMap(
+                        voter ->
+                                NodeMetadata.address(image, voter.nodeId())
+                                        .flatMap(
+                                                internal ->
+                                                        loopbackVoter(
+                                                                voter.nodeId(),
+                                                                address(voter),
+                                                                internal,
+                                                                localHost))
+                                        .stream())
+                .findFirst();
+    }
+
+    /// @param address the quorum address at which this node connects to the voter
+    /// @param internal the internal address with which the voter's node has registered
+    /// @param localHost the host of this node's internal address
+    static Optional<NodeProblem> loopbackVoter(
+            int voterId, HostPort address, Endpoint internal, String localHost) {
+        if (!address.isLoopback()
+                || internal.isLoopback()
+                || internal.host().equalsIgnoreCase(localHost)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new NodeProblem(
+                        HealthCode.VOTER_ADDRESS_LOOPBACK,
+                        Severity.DEGRADED,
+                        "it connects to voter %d at the loopback address %s, but that node runs on %s"
+                                .formatted(voterId, address, internal.host()),
+                        "Voter %d cannot rejoin the quorum after a restart. List all voters with their current addresses in quorum.voters on every node, then restart this node before node %d."
+                                .formatted(voterId, voterId)));
+    }
+
+    /// Explains why a controller on another machine cannot be reached, if its address is the cause.
+    private String describeLoopbackLeader(int leaderId) {
+        var internal =
+                NodeMetadata.address(quorum.image(), leaderId)
+                        .map(endpoint -> new HostPort(endpoint.host(), endpoint.port()))
+                        .filter(HostPort::isLoopback);
+        if (internal.isEmpty()
+                || quorum.status().voters().stream()
+                        .filter(voter -> voter.nodeId() == leaderId)
+                        .noneMatch(voter -> LoopbackCheck.isRemote(address(voter)))) {
+            return "";
+        }
+        return ", but is registered with the loopback address %s: correct its internal.listen.address and restart it"
+                .formatted(internal.get());
+    }
+
+    private String describeWaitToBeAdded() {
+        var self =
+                new VoterConfig(
+                        config.nodeId(),
+                        config.quorumAdvertisedAddress(),
+                        quorum.identity().directoryId());
+        return "this node's metadata directory is no voter of the quorum; waiting for: weir cluster"
+                + " add-voter "
+                + self
+                + " --bootstrap HOST:PORT of a node that runs. If another running node has node.id="
+                + config.nodeId()
+                + ", give this one an unused id instead";
+    }
+
+    private String describeWaitForMajority() {
+        var voters = quorum.status().voters();
+        return "no leader of the metadata quorum yet; waiting for a majority of its voters: "
+                + voters.stream().map(this::describe).collect(Collectors.joining(", "))
+                + describeAddressChange()
+                + describeUnlistedVoters(voters, config.quorumVoters())
+                + LoopbackCheck.misleadingName(
+                                "quorum.listen.address", config.quorumListenAddress())
+                        .map(text -> "; " + text)
+                        .orElse("");
+    }
+
+    private String describe(QuorumStatus.VoterStatus voter) {
+        var address = address(voter);
+        var state =
+                voter.nodeId() == config.nodeId()
+                        ? "this node"
+                        : ConnectionCheck.describe(address.host(), address.port());
+        return "%d@%s (%s)".formatted(voter.nodeId(), address, state);
+    }
+
+    private HostPort address(QuorumStatus.VoterStatus voter) {
+        return address(voter, config.quorumVoters(), quorum.identity().directoryId());
+    }
+
+    /// Returns the address that Ratis connects to. `quorum.voters` overrides the log, but only on a
+    /// node that it lists.
+    static HostPort address(
+            QuorumStatus.VoterStatus voter, List<VoterConfig> listed, UUID localDirectoryId) {
+        boolean isListed =
+                listed.stream().anyMatch(each -> localDirectoryId.equals(each.directoryId()));
+        return listed.stream()
+                .filter(each -> isListed && voter.directoryId().equals(each.directoryId()))
+                .map(VoterConfig::address)
+                .findFirst()
+                .orElseGet(() -> HostPort.parse(voter.address()));
+    }
+
+    /// Names the voters that `quorum.voters` omits or lists with another directory, because an
+    /// operator may expect that editing the list has replaced them. Empty if there are none.
+    static String describeUnlistedVoters(
+            List<QuorumStatus.VoterStatus> voters, List<VoterConfig> listed) {
+        var ids =
+                voters.stream()
+                        .filter(voter -> listed.stream().noneMatch(each -> isSame(each, voter)))
+                        .map(voter -> String.valueOf(voter.nodeId()))
+                        .collect(Collectors.joining(", "));
+        return ids.isEmpty()
+                ? ""
+                : "; quorum.voters omits these voters of the metadata log or lists another"
+                        + " directory for them: "
+                        + ids
+                        + ". Editing quorum.voters does not change the voters, and a reformatted"
+                        + " node does not count towards the majority";
+    }
+
+    private static boolean isSame(VoterConfig listed, QuorumStatus.VoterStatus voter) {
+        return listed.nodeId() == voter.nodeId()
+                && (listed.directoryId() == null
+                        || voter.directoryId().equals(listed.directoryId()));
+    }
+
+    private String describeAddressChange() {
+        return describeAddressChange(
+                quorum.status().voters(),
+                config.nodeId(),
+                config.quorumAdvertisedAddress().toString());
+    }
+
+    /// Where the others look for this node, if it is no longer there: the majority may be well, and
+    /// only not find it.
+    static String describeAddressChange(
+            List<QuorumStatus.VoterStatus> voters, int nodeId, String address) {
+        return voters.stream()
+                .filter(voter -> voter.nodeId() == nodeId && !voter.address().equals(address))
+                .findFirst()
+                .map(
+                        voter ->
+                                "; they look for this node at %s, and it is at %s: if it moved, see 'Replace a machine' in docs/operations.md"
+                                        .formatted(voter.address(), address))
+                .orElse("");
+    }
+}

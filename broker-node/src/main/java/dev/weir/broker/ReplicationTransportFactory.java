@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.replication.DeferredReplicaLinks;
+import dev.weir.broker.replication.LocalReplicaInbox;
+import dev.weir.broker.replication.NodeIdentity;
+import dev.weir.broker.replication.ReplicationTransport;
+import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.storage.DataDirectories;
+
+import io.netty.channel.EventLoop;
+
+import java.util.EnumMap;
+
+/// The replication streams of a node, put together from its parts.
+final class ReplicationTransportFactory {
+
+    private ReplicationTransportFactory() {}
+
+    /// What the streams run on.
+    ///
+    /// @param channels the way to other nodes
+    /// @param loop runs what waits for a time
+    record Network(NodeChannels channels, EventLoop loop) {}
+
+    /// @param links of the partitions; lead to the streams from now on
+    static ReplicationTransport start(
+            BrokerConfig config,
+            DataDirectories data,
+            DeferredReplicaLinks links,
+            Network network,
+            NodeMetrics metrics) {
+        var budgets = new EnumMap<ReplicationLane, MemoryBudget>(ReplicationLane.class);
+        long laneBytes = MemoryLimits.of(config).laneBytes();
+        for (var lane : ReplicationLane.values()) {
+            budgets.put(lane, new MemoryBudget(laneBytes));
+        }
+        NodeGauges.registerLaneBudgets(metrics, budgets.values());
+        var transport =
+                new ReplicationTransport(
+                        new NodeIdentity(
+                                config.clusterId(),
+                                config.nodeId(),
+                                data.startupState().incarnation()),
+                        new LocalReplicaInbox(data.partitions(), links),
+                        network.channels(),
+                        network.loop(),
+                        new ReplicationTransport.Resources(budgets, metrics));
+        links.setDelegate(transport);
+        return transport;
+    }
+}

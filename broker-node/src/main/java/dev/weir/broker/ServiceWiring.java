@@ -1,0 +1,457 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.DeletionAdminService;
+import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.admin.NodeStorage;
+import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.group.GroupAdminService;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.group.GroupRouter;
+import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.grpc.InProcessGrpcServer;
+import dev.weir.broker.grpc.ServerIdentity;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.admin.AdminGrpcHandler;
+import dev.weir.broker.grpc.admin.ExplainContext;
+import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
+import dev.weir.broker.grpc.admin.MetadataContext;
+import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
+import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
+import dev.weir.broker.grpc.admin.QuorumStatusClient;
+import dev.weir.broker.grpc.admin.RemoteNodeStorage;
+import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
+import dev.weir.broker.grpc.admin.TopicDescriber;
+import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
+import dev.weir.broker.grpc.group.ConsumeStreamFactory;
+import dev.weir.broker.grpc.group.GroupGrpcHandler;
+import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
+import dev.weir.broker.grpc.produce.PartitionCountNotifier;
+import dev.weir.broker.grpc.produce.ProduceContext;
+import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
+import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
+import dev.weir.broker.grpc.produce.RecordSetEncoder;
+import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
+import dev.weir.broker.grpc.status.NodeStatusGrpcHandler;
+import dev.weir.broker.kafka.KafkaAdapter;
+import dev.weir.broker.kafka.KafkaListenerContext;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.ListenerMemory;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.ProducerIdAllocator;
+import dev.weir.broker.metrics.ForwardedRequestMeters;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.problem.NodeProblems;
+import dev.weir.broker.produce.NodeLeaderLocator;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.NodeInfoClient;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import io.grpc.ServerServiceDefinition;
+
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/// The services of one node, and the threads, timers and budget that they share.
+public final class ServiceWiring implements AutoCloseable {
+
+    private static final int ADMIN_THREADS = 2;
+    private static final int MAX_ADMIN_QUEUE_SIZE = 4_096;
+
+    /// What readers behind `Consume` may hold, as a part of what requests may.
+    private static final int CONSUME_BUDGET_DIVISOR = 2;
+
+    /// Above the number of watches: each is in line at most once, as is the news of topics.
+    private static final int MAX_WATCH_QUEUE_SIZE = 8 * MetadataGrpcHandler.MAX_WATCHES;
+
+    private final StreamTimer timers = new StreamTimer();
+    private final OpenStreamRegistry streams = new OpenStreamRegistry();
+    private final ThreadPoolExecutor workers;
+    private final ThreadPoolExecutor admin;
+    private final ThreadPoolExecutor watchers;
+    private final Budgets budgets;
+    private final ImageSubscription partitionCountSubscription;
+    private final ImageSubscription incidentSubscription;
+    private final InProcessGrpcServer inProcessServer;
+    private final List<ServerServiceDefinition> services;
+    private final List<ServerServiceDefinition> forwardedServices;
+    private final KafkaAdapterFactory kafkaFactory;
+    private final NodeMetrics metrics;
+
+    /// What the services stand on.
+    ///
+    /// @param config of the node
+    /// @param identity of the node
+    /// @param metadata image, past, controller
+    /// @param peers ways to other nodes
+    /// @param partitions the node's replicas
+    /// @param storage the node's files
+    /// @param assignedOffset how far the replicas follow the image
+    /// @param oldestFlushMs age of the oldest flush under way, in milliseconds; 0 if there is none
+    /// @param oldestWorkMs age of the oldest flush or queued task, in milliseconds
+    /// @param problems shown as findings of the cluster's health
+    /// @param producerIds for `InitProducer`
+    /// @param groups coordinated here
+    /// @param authorizer asked by every call
+    /// @param metrics counts
+    public record Dependencies(
+            BrokerConfig config,
+            ServerIdentity identity,
+            MetadataSource metadata,
+            PeerChannels peers,
+            PartitionRegistry partitions,
+            NodeStorage storage,
+            AppliedOffsetTracker assignedOffset,
+            LongSupplier oldestFlushMs,
+            LongSupplier oldestWorkMs,
+            NodeProblems problems,
+            BooleanSupplier isGcOverloaded,
+            ProducerIdAllocator producerIds,
+            GroupCoordinator groups,
+            Authorizer authorizer,
+            NodeMetrics metrics) {}
+
+    /// The memory budgets of both listeners. Other nodes have budgets of their own, so that two
+    /// nodes that forward to each other cannot deadlock.
+    ///
+    /// @param clients of the client listener
+    /// @param nodes of the internal listener
+    /// @param consume for large batches that `Consume` streams have read ahead, on the heap
+    public record Budgets(ListenerMemory clients, ListenerMemory nodes, FetchMemory consume) {
+
+        static Budgets of(MemoryLimits limits) {
+            return new Budgets(limits.forClients(), limits.forNodes(), limits.forConsumeStreams());
+        }
+
+        long sumOfFetchMemory(ToLongFunction<FetchMemory> value) {
+            return Stream.of(clients.fetch(), nodes.fetch(), consume).mapToLong(value).sum();
+        }
+
+        ListenerMemory of(GrpcServer.PeerType peers) {
+            return peers == GrpcServer.PeerType.NODES ? nodes : clients;
+        }
+    }
+
+    /// @param limits what callers are held to
+    /// @param budgets what all callers together are held to
+    /// @param dependencies what the services stand on
+    public ServiceWiring(ApiLimits limits, Budgets budgets, Dependencies dependencies) {
+        this.budgets = budgets;
+        metrics = dependencies.metrics();
+        workers =
+                pool(
+                        "encode",
+                        dependencies.config().workerThreads(),
+                        ApiLimits.MAX_WORKER_QUEUE_SIZE);
+        admin = pool("admin", ADMIN_THREADS, MAX_ADMIN_QUEUE_SIZE);
+        watchers = pool("watch", 1, MAX_WATCH_QUEUE_SIZE);
+        var access = new AccessControl(dependencies.authorizer());
+        var router =
+                new PartitionRouter(
+                        dependencies.identity().nodeId(),
+                        dependencies.metadata()::image,
+                        dependencies.partitions(),
+                        access);
+        var configs = new EffectiveConfigs(dependencies.config());
+        // The partition applies a lower limit of the topic itself, after compression.
+        var encoder =
+                new RecordSetEncoder(
+                        topic ->
+                                Math.max(
+                                        limits.maxBatchBytes(),
+                                        configs.maxMessageBytes(
+                                                dependencies.metadata().image(), topic)),
+                        System::currentTimeMillis);
+        var forwardedMeters = new ForwardedRequestMeters(dependencies.metrics());
+        var forwarding =
+                new ForwardingResources(
+                        dependencies.identity().nodeId(),
+                        router::leader,
+                        dependencies.peers(),
+                        timers,
+                        budgets.clients().fetch());
+        var leaders = new NodeLeaderLocator(forwarding);
+        var produceService = new ProduceService(router, leaders, dependencies.metrics());
+        var forwardedProduceService = new ProduceService(router, leaders, forwardedMeters);
+        var partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
+        partitionCountSubscription = dependencies.metadata().subscribe(partitionCounts);
+        var produce =
+                new ProduceContext(
+                        new ProduceRequestDispatcher(
+                                produceService, encoder, dependencies.metrics()),
+                        partitionCounts,
+                        limits,
+                        budgets.clients().produce(),
+                        workers,
+                        timers,
+                        dependencies.metrics(),
+                        streams);
+        var fetch =
+                new FetchContext(
+                        router,
+                        partitionCounts,
+                        forwarding,
+                        limits,
+                        budgets.clients().fetch(),
+                        MemoryLimits.of(dependencies.config()).forSubscriptions(),
+                        workers,
+                        timers,
+                        dependencies.metrics(),
+                        streams);
+        var topics = new TopicDescriber(dependencies.partitions(), access, configs);
+        var metadata =
+                new MetadataContext(
+                        dependencies.metadata(),
+                        dependencies.partitions(),
+                        dependencies.assignedOffset(),
+                        access,
+                        configs,
+                        limits,
+                        admin,
+                        watchers,
+                        streams,
+                        dependencies.metrics());
+        var adminServices =
+                AdminServices.of(
+                        dependencies.metadata(),
+                        dependencies.assignedOffset(),
+                        access,
+                        limits,
+                        configs,
+                        new LeaderOffsetFetcher(forwarding, dependencies.partitions()));
+        var deletions =
+                new DeletionAdminService(
+                        dependencies.metadata(),
+                        access,
+                        configs,
+                        adminServices,
+                        (nodeId, timeoutMs) ->
+                                nodeId == dependencies.identity().nodeId()
+                                        ? dependencies.storage()
+                                        : new RemoteNodeStorage(
+                                                dependencies.peers(), nodeId, timeoutMs));
+        var groupRoutes =
+                new GroupRouter(dependencies.groups(), dependencies.metadata(), forwarding, access);
+        var groupAdmin =
+                new GroupAdminService(
+                        groupRoutes, router, new GrpcRemoteGroupClient(dependencies.peers()));
+        var explain =
+                new ExplainContext(
+                        dependencies.identity().nodeId(),
+                        metadata,
+                        router,
+                        forwarding,
+                        groupRoutes,
+                        dependencies.oldestFlushMs(),
+                        dependencies.identity()::clockWarning);
+        var forwardedProduce =
+                new ProduceContext(
+                        new ProduceRequestDispatcher(
+                                forwardedProduceService, encoder, forwardedMeters),
+                        partitionCounts,
+                        limits.forForwarding(NodeChannels.MAX_MESSAGE_BYTES),
+                        budgets.nodes().produce(),
+                        workers,
+                        timers,
+                        forwardedMeters,
+                        streams);
+        var internalFetch = fetch.with(budgets.nodes().fetch(), forwardedMeters);
+        var internalGroupService =
+                new GroupGrpcHandler(
+                                groupRoutes,
+                                groupAdmin,
+                                internalFetch,
+                                new UnaryCallExecutor("group", admin, forwardedMeters),
+                                null)
+                        .bindService();
+        var groupCalls = new UnaryCallExecutor("group", admin, dependencies.metrics());
+        var nodeClient =
+                new NodeInfoClient(
+                        forwarding,
+                        dependencies.metadata()::image,
+                        dependencies.identity().clock());
+        nodeClient.start();
+        var clusterStatus = ClusterStatusWiring.start(dependencies, access, forwarding, nodeClient);
+        incidentSubscription = dependencies.metadata().subscribe(clusterStatus.incidents());
+        var statusCalls = new UnaryCallExecutor("survey", admin, dependencies.metrics());
+        var forwardedStatusCalls = new UnaryCallExecutor("survey", admin, forwardedMeters);
+        var internalMetadataService =
+                new MetadataGrpcHandler(
+                                metadata.withMeters(forwardedMeters),
+                                dependencies.identity(),
+                                topics,
+                                nodeClient)
+                        .bindService();
+        inProcessServer =
+                new InProcessGrpcServer(
+                        List.of(
+                                internalGroupService,
+                                internalMetadataService,
+                                StreamMarshallerBindings.bind(
+                                        new FetchGrpcHandler(
+                                                fetch.with(fetch.memory(), forwardedMeters)))));
+        var consumeStreams =
+                new ConsumeStreamFactory(
+                        inProcessServer,
+                        new MemoryBudget(
+                                budgets.clients().produce().limitBytes() / CONSUME_BUDGET_DIVISOR),
+                        budgets.consume(),
+                        fetch);
+        var quorum =
+                new QuorumReplicationService(
+                        dependencies.metadata(), access, new QuorumStatusClient(nodeClient));
+        kafkaFactory =
+                new KafkaAdapterFactory(
+                        dependencies,
+                        router,
+                        access,
+                        produceService,
+                        adminServices,
+                        quorum,
+                        groupRoutes,
+                        timers);
+        var salvage =
+                new ReplicaSalvageGrpcHandler(
+                        metadata.withMeters(forwardedMeters),
+                        dependencies.identity().nodeId(),
+                        dependencies.peers());
+        forwardedServices =
+                List.of(
+                        salvage.bindService(),
+                        internalGroupService,
+                        internalMetadataService,
+                        StreamMarshallerBindings.bind(
+                                new ProduceGrpcHandler(
+                                        forwardedProduce, access, dependencies.producerIds())),
+                        StreamMarshallerBindings.bind(new FetchGrpcHandler(internalFetch)),
+                        new ExplainGrpcHandler(
+                                        explain.withMeters(forwardedMeters),
+                                        clusterStatus.health()::health)
+                                .bindService(),
+                        new NodeStorageGrpcHandler(
+                                        dependencies.storage(),
+                                        access,
+                                        new UnaryCallExecutor("admin", admin, forwardedMeters))
+                                .bindService(),
+                        new NodeStatusGrpcHandler(
+                                        dependencies.identity().nodeId(),
+                                        dependencies.metadata(),
+                                        clusterStatus.statusService().collector(),
+                                        forwardedStatusCalls)
+                                .bindService(),
+                        new ClusterStatusGrpcHandler(
+                                        clusterStatus.statusService(),
+                                        clusterStatus.health(),
+                                        nodeClient,
+                                        forwardedStatusCalls)
+                                .bindService());
+        services =
+                List.of(
+                        new GroupGrpcHandler(
+                                        groupRoutes, groupAdmin, fetch, groupCalls, consumeStreams)
+                                .bindService(),
+                        StreamMarshallerBindings.bind(
+                                new ProduceGrpcHandler(
+                                        produce, access, dependencies.producerIds())),
+                        StreamMarshallerBindings.bind(new FetchGrpcHandler(fetch)),
+                        new MetadataGrpcHandler(
+                                        metadata, dependencies.identity(), topics, nodeClient)
+                                .bindService(),
+                        new AdminGrpcHandler(metadata, topics, adminServices, deletions, salvage)
+                                .bindService(),
+                        new ExplainGrpcHandler(explain, clusterStatus.health()::health)
+                                .bindService(),
+                        new ClusterStatusGrpcHandler(
+                                        clusterStatus.statusService(),
+                                        clusterStatus.health(),
+                                        nodeClient,
+                                        statusCalls)
+                                .bindService());
+    }
+
+    /// To be added to a server.
+    public List<ServerServiceDefinition> services() {
+        return services;
+    }
+
+    /// What other nodes call for clients that came to them; to be added to the internal server.
+    public List<ServerServiceDefinition> forwardedServices() {
+        return forwardedServices;
+    }
+
+    /// The same rooms for Kafka's clients.
+    ///
+    /// @param listener at whose port they connect
+    KafkaAdapter createKafkaAdapter(
+            GrpcServer.ListenerConfig listener, NodeReadiness state, EventLoops loops) {
+        boolean isInternal = listener.peerType() == GrpcServer.PeerType.NODES;
+        return kafkaFactory.createAdapter(
+                new KafkaListenerContext(
+                        state,
+                        budgets.of(listener.peerType()),
+                        workers,
+                        admin,
+                        metrics,
+                        listener.maxConnections(),
+                        Math.max(listener.maxMessageBytes(), NodeChannels.MAX_MESSAGE_BYTES),
+                        isInternal),
+                streams,
+                loops);
+    }
+
+    /// Bytes of requests in flight.
+    public Budgets budgets() {
+        return budgets;
+    }
+
+    /// Open streams, to be stopped before the server.
+    public OpenStreamRegistry streams() {
+        return streams;
+    }
+
+    @Override
+    public void close() {
+        inProcessServer.close();
+        partitionCountSubscription.close();
+        incidentSubscription.close();
+        timers.close();
+        workers.shutdown();
+        admin.shutdown();
+        watchers.shutdown();
+    }
+
+    private static ThreadPoolExecutor pool(String name, int threads, int maxQueueSize) {
+        return new ThreadPoolExecutor(
+                threads,
+                threads,
+                0,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(maxQueueSize),
+                new NamedThreadFactory(name));
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import com.google.rpc.BadRequest;
+import com.google.rpc.ErrorInfo;
+import com.google.rpc.QuotaFailure;
+import com.google.rpc.RetryInfo;
+
+import dev.weir.broker.net.ApiErrorMapper;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/// Calls of the API in protobuf's JSON form, for browsers and `curl`: numbers of 64 bits are texts,
+/// bytes are Base64, and fields that have their default are left out.
+///
+/// Only calls with one question and one answer.
+final class JsonGrpcBridge {
+
+    private static final long DEADLINE_S = 30;
+
+    private final Map<String, UnaryMethod> methods = new HashMap<>();
+
+    private final JsonFormat.TypeRegistry details =
+            JsonFormat.TypeRegistry.newBuilder()
+                    .add(
+                            List.of(
+                                    ErrorInfo.getDescriptor(),
+                                    RetryInfo.getDescriptor(),
+                                    BadRequest.getDescriptor(),
+                                    QuotaFailure.getDescriptor()))
+                    .build();
+    private final JsonFormat.Parser parser = JsonFormat.parser();
+    private final JsonFormat.Printer printer =
+            JsonFormat.printer().omittingInsignificantWhitespace().usingTypeRegistry(details);
+
+    private record UnaryMethod(
+            MethodDescriptor<Message, Message> descriptor, Message requestPrototype) {}
+
+    JsonGrpcBridge(List<ServerServiceDefinition> services) {
+        for (var service : services) {
+            for (var method : service.getMethods()) {
+                add(method.getMethodDescriptor());
+            }
+        }
+    }
+
+    @SuppressWarnings("unchecked") // messages both, as the marshaller's prototype shows
+    private void add(MethodDescriptor<?, ?> descriptor) {
+        if (descriptor.getType() == MethodType.UNARY
+                && descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<?> marshaller
+                && marshaller.getMessagePrototype() instanceof Message prototype) {
+            methods.put(
+                    descriptor.getFullMethodName(),
+                    new UnaryMethod((MethodDescriptor<Message, Message>) descriptor, prototype));
+        }
+    }
+
+    /// Carries one call out, and waits for its answer.
+    ///
+    /// @param name `weir.v1.MetadataService/ListTopics`
+    /// @param text the request as JSON
+    ConsoleResponse call(String name, String text, Channel channel) {
+        var method = methods.get(name);
+        if (method == null) {
+            return ConsoleResponse.error(
+                    Status.Code.UNIMPLEMENTED, "", "there is no call " + name + " with one answer");
+        }
+        try {
+            var request = method.requestPrototype.newBuilderForType();
+            parser.merge(text.isBlank() ? "{}" : text, request);
+            return ConsoleResponse.json(printer.print(invoke(method, request.build(), channel)));
+        } catch (InvalidProtocolBufferException e) {
+            return ConsoleResponse.error(
+                    Status.Code.INVALID_ARGUMENT,
+                    "INVALID_REQUEST",
+                    String.valueOf(e.getMessage()));
+        } catch (StatusRuntimeException e) {
+            var trailers = e.getTrailers();
+            var reason = trailers == null ? null : trailers.get(ApiErrorMapper.REASON);
+            return ConsoleResponse.error(
+                    e.getStatus().getCode(),
+                    reason == null ? "" : reason,
+                    String.valueOf(e.getStatus().getDescription()));
+        }
+    }
+
+    private static Message invoke(UnaryMethod method, Message request, Channel channel) {
+        var options = CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS);
+        return ClientCalls.blockingUnaryCall(channel, method.descriptor, options, request);
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.resend.RecordResender;
+import dev.weir.broker.resend.ResendResult;
+import dev.weir.client.TopicPartition;
+
+/// Translates `POST /resend` to one step of a [RecordResender]. Stateless.
+///
+/// The request has `topic`, `partition`, `fromOffset`, `endOffset`, and optionally `filter` and
+/// `target`. The response has the components of [ResendResult]. Offsets are JSON strings.
+final class ResendHandler {
+
+    /// Far above any valid request; it keeps the parsed JSON tree small.
+    private static final int MAX_BODY_LENGTH = 32 << 10;
+
+    private ResendHandler() {}
+
+    static ConsoleResponse handle(RecordResender resender, String body) {
+        try {
+            return ConsoleResponse.json(json(resender.step(request(body))).toString());
+        } catch (ApiException e) {
+            return ConsoleResponse.of(e.error());
+        }
+    }
+
+    private static RecordResender.Request request(String body) {
+        var json = parse(body);
+        var target = text(json, "target");
+        int partition = (int) number(json, "partition", Integer.MAX_VALUE);
+        return new RecordResender.Request(
+                new TopicPartition(text(json, "topic"), partition),
+                number(json, "fromOffset", Long.MAX_VALUE),
+                number(json, "endOffset", Long.MAX_VALUE),
+                RecordSearchFilter.of(text(json, "filter")),
+                target.isEmpty() ? null : target);
+    }
+
+    private static JsonObject parse(String body) {
+        try {
+            if (body.length() <= MAX_BODY_LENGTH
+                    && JsonParser.parseString(body) instanceof JsonObject json) {
+                return json;
+            }
+        } catch (JsonParseException _) {
+            // Reported below.
+        }
+        throw new ApiException(
+                ApiError.badField(
+                        "request",
+                        "must be a JSON object of at most " + MAX_BODY_LENGTH + " characters"));
+    }
+
+    /// Empty if the field is absent.
+    private static String text(JsonObject json, String field) {
+        var value = json.get(field);
+        if (value != null && !value.isJsonPrimitive()) {
+            throw new ApiException(ApiError.badField(field, "must be a string or a number"));
+        }
+        return value == null ? "" : value.getAsString();
+    }
+
+    private static long number(JsonObject json, String field, long max) {
+        var text = text(json, field);
+        if (!text.matches("\\d{1,18}") || Long.parseLong(text) > max) {
+            throw new ApiException(ApiError.badField(field, "must be a whole number, 0 or more"));
+        }
+        return Long.parseLong(text);
+    }
+
+    private static JsonObject json(ResendResult result) {
+        var json = new JsonObject();
+        json.addProperty("nextOffset", String.valueOf(result.nextOffset()));
+        json.addProperty("matched", result.matched());
+        json.addProperty("sent", result.sent());
+        json.addProperty("skipped", result.skipped());
+        var failed = new JsonArray();
+        result.failedOffsets().forEach(offset -> failed.add(String.valueOf(offset)));
+        json.add("failedOffsets", failed);
+        result.failure().ifPresent(failure -> json.addProperty("failure", failure));
+        return json;
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import com.google.protobuf.ByteString;
+import com.sun.net.httpserver.HttpExchange;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+
+/// The console's files, which lie in the program. Each is read when it is first asked for.
+final class StaticFileHandler {
+
+    private static final String INDEX_FILE = "index.html";
+    private static final Pattern NAME = Pattern.compile("/([a-z0-9-]+\\.([a-z]+))?");
+
+    private static final Map<String, String> CONTENT_TYPES =
+            Map.of(
+                    "html", "text/html; charset=utf-8",
+                    "css", "text/css; charset=utf-8",
+                    "js", "text/javascript; charset=utf-8",
+                    "svg", "image/svg+xml",
+                    "txt", "text/plain; charset=utf-8");
+
+    private final Map<String, StaticFile> cache = new ConcurrentHashMap<>();
+
+    /// @param etag of the content: the same in all nodes of one version, another in the next
+    private record StaticFile(ConsoleResponse response, String etag) {}
+
+    void serve(HttpExchange exchange, String path) throws IOException {
+        var staticFile = find(path);
+        if (staticFile == null) {
+            ConsoleResponse.text(404, "there is no such page").send(exchange);
+            return;
+        }
+        exchange.getResponseHeaders().set("ETag", staticFile.etag);
+        if (staticFile.etag.equals(exchange.getRequestHeaders().getFirst("If-None-Match"))) {
+            exchange.sendResponseHeaders(304, -1);
+            return;
+        }
+        staticFile.response.send(exchange);
+    }
+
+    private @Nullable StaticFile find(String path) throws IOException {
+        var name = NAME.matcher(path);
+        if (!name.matches()) {
+            return null;
+        }
+        var file = name.group(1) == null ? INDEX_FILE : name.group(1);
+        var cached = cache.get(file);
+        var type = CONTENT_TYPES.get(file.substring(file.lastIndexOf('.') + 1));
+        if (cached != null || type == null) {
+            return cached;
+        }
+        try (var in = StaticFileHandler.class.getResourceAsStream("/console/" + file)) {
+            if (in == null) {
+                return null;
+            }
+            var bytes = in.readAllBytes();
+            var staticFile =
+                    new StaticFile(
+                            new ConsoleResponse(200, type, ByteString.copyFrom(bytes)),
+                            etag(bytes));
+            cache.put(file, staticFile);
+            return staticFile;
+        }
+    }
+
+    private static String etag(byte[] bytes) {
+        try {
+            var digest = MessageDigest.getInstance("SHA-256").digest(bytes);
+            return '"' + HexFormat.of().formatHex(digest, 0, 12) + '"';
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
+    }
+}

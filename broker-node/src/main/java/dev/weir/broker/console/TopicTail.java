@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.JsonFormat;
+
+import dev.weir.api.v1.SearchResponse;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.net.RecordProtos;
+import dev.weir.client.FetchedBatch;
+import dev.weir.client.Reader;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+
+/// The records of a topic as they come, for somebody who watches: those that match, and of many at
+/// once only some, with how many there were. One thread.
+final class TopicTail implements AutoCloseable {
+
+    /// What a person sees go by in one step.
+    private static final int MAX_RECORDS_PER_EVENT = 50;
+
+    private static final int MAX_VALUE_BYTES = 2_000;
+
+    private static final ReaderConfig READER_CONFIG =
+            new ReaderConfig(512 * 1024, 256 * 1024).withSkipCorrupt(true);
+
+    private static final JsonFormat.Printer PRINTER =
+            JsonFormat.printer().omittingInsignificantWhitespace();
+
+    private final String topic;
+    private final RecordSearchFilter filter;
+    private final Reader reader;
+
+    /// The next offset of each partition.
+    private final TreeMap<Integer, Long> positions = new TreeMap<>();
+
+    /// Counts of the event that is being collected.
+    private static final class Counts {
+        int matches;
+
+        /// Records that were not tested, because they exceeded the limit on filter steps.
+        int skipped;
+
+        long steps;
+    }
+
+    /// @param partition its number; empty: all
+    /// @param filter as in `SearchRequest`
+    record Request(String topic, String partition, String filter) {}
+
+    private TopicTail(String topic, RecordSearchFilter filter, Reader reader) {
+        this.topic = topic;
+        this.filter = filter;
+        this.reader = reader;
+    }
+
+    /// @param resumePositions places where reading goes on, as [#positions] gives them; partitions
+    ///   that it does not have begin at their end
+    /// @param hasLeader by partition number
+    /// @throws ApiException what was asked for cannot be
+    static TopicTail open(
+            WeirClient client, Request request, String resumePositions, IntPredicate hasLeader) {
+        var filter = RecordSearchFilter.of(request.filter);
+        var partitions =
+                client.admin().partitionsFor(request.topic).stream()
+                        .filter(
+                                each ->
+                                        request.partition.isEmpty()
+                                                || request.partition.equals(
+                                                        String.valueOf(each.partition())))
+                        .toList();
+        if (partitions.isEmpty()) {
+            throw new ApiException(
+                    ApiError.badField("partition", request.topic + " has no " + request.partition));
+        }
+        var tail = new TopicTail(request.topic, filter, client.reader(READER_CONFIG));
+        try {
+            tail.assignPartitions(partitions, resumePositions, hasLeader);
+        } catch (RuntimeException e) {
+            tail.close();
+            throw e;
+        }
+        return tail;
+    }
+
+    private void assignPartitions(
+            List<TopicPartition> partitions, String resumePositions, IntPredicate hasLeader) {
+        for (var position : resumePositions.split(",", -1)) {
+            if (position.matches("\\d{1,9}:\\d{1,18}")) {
+                var parts = position.split(":", 2);
+                positions.put(Integer.parseInt(parts[0]), Long.parseLong(parts[1]));
+            }
+        }
+        var partitionIds = partitions.stream().map(TopicPartition::partition).toList();
+        positions.keySet().retainAll(partitionIds);
+        var withoutPosition =
+                partitions.stream()
+                        .filter(each -> !positions.containsKey(each.partition()))
+                        .toList();
+        var online = new ArrayList<TopicPartition>();
+        for (var partition : withoutPosition) {
+            if (hasLeader.test(partition.partition())) {
+                online.add(partition);
+            } else {
+                // Asking for its end would block. The reader starts when there is a leader again.
+                reader.assign(partition, StartPosition.LATEST);
+            }
+        }
+        reader.endOffsets(online).forEach((each, end) -> positions.put(each.partition(), end));
+        positions.forEach(
+                (number, offset) ->
+                        reader.assign(new TopicPartition(topic, number), StartPosition.at(offset)));
+    }
+
+    /// `0:17,1:42`.
+    String positions() {
+        return positions.entrySet().stream()
+                .map(position -> position.getKey() + ":" + position.getValue())
+                .collect(Collectors.joining(","));
+    }
+
+    /// What came in this time, as JSON:
+    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`; empty if
+    /// nothing did.
+    Optional<String> poll(long timeoutMs) {
+        long endMs = StreamTimer.nowMs() + timeoutMs;
+        var found = new TreeMap<Integer, SearchResponse.Builder>();
+        var counts = new Counts();
+        for (long remainingMs = timeoutMs;
+                remainingMs > 0;
+                remainingMs = endMs - StreamTimer.nowMs()) {
+            var batch = reader.pollBatch(Duration.ofMillis(remainingMs));
+            batch.ifPresent(each -> collectMatches(each, found, counts));
+        }
+        if (found.isEmpty() && counts.skipped == 0) {
+            return Optional.empty();
+        }
+        var partitions = new ArrayList<String>();
+        found.forEach(
+                (partition, records) ->
+                        partitions.add(
+                                "{\"partition\":"
+                                        + partition
+                                        + ",\"found\":"
+                                        + json(records)
+                                        + "}"));
+        return Optional.of(
+                "{\"partitions\":["
+                        + String.join(",", partitions)
+                        + "],\"more\":"
+                        + Math.max(0, counts.matches - MAX_RECORDS_PER_EVENT)
+                        + ",\"skipped\":"
+                        + counts.skipped
+                        + "}");
+    }
+
+    private void collectMatches(
+            FetchedBatch fetched, Map<Integer, SearchResponse.Builder> found, Counts counts) {
+        int partition = fetched.partition().partition();
+        var batch = fetched.batch();
+        positions.merge(partition, batch.nextOffset(), Math::max);
+        try (var records = RecordReader.open(batch)) {
+            while (records.hasNext()) {
+                var record = records.next();
+                if (record.offset() < fetched.fromOffset()) {
+                    continue;
+                }
+                var result =
+                        counts.steps > RecordSearchFilter.MAX_STEPS_PER_RECORD
+                                ? RecordSearchFilter.Result.SKIPPED
+                                : filter.test(record);
+                counts.steps += filter.steps(record);
+                if (result == RecordSearchFilter.Result.SKIPPED) {
+                    counts.skipped++;
+                } else if (result == RecordSearchFilter.Result.MATCH) {
+                    counts.matches++;
+                    if (counts.matches <= MAX_RECORDS_PER_EVENT) {
+                        found.computeIfAbsent(partition, _ -> SearchResponse.newBuilder())
+                                .addRecords(RecordProtos.preview(record, MAX_VALUE_BYTES));
+                    }
+                }
+            }
+        } catch (RecordFormatException corrupt) {
+            // Who watches wants the next ones.
+        }
+    }
+
+    private static String json(SearchResponse.Builder records) {
+        try {
+            return PRINTER.print(records);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a message of ours has no JSON form", e);
+        }
+    }
+
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

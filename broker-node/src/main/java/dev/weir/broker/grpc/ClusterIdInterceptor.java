@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.client.net.ClusterIdHeader;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+import java.util.UUID;
+
+/// Refuses, unread, what was meant for another cluster, and tells each caller which one this is.
+///
+/// A client follows addresses that nodes advertise, and one of them may lead here from where it
+/// runs: through a port forward, or since the address was given away.
+final class ClusterIdInterceptor implements ServerInterceptor {
+
+    private final String clusterId;
+
+    ClusterIdInterceptor(UUID clusterId) {
+        this.clusterId = clusterId.toString();
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        var wrapped = new ClusterIdCall<>(call);
+        var expected = headers.get(ClusterIdHeader.KEY);
+        if (expected == null || expected.equalsIgnoreCase(clusterId)) {
+            return next.startCall(wrapped, headers);
+        }
+        var rejection =
+                ApiErrorMapper.toException(
+                        ApiError.of(
+                                ErrorReason.WRONG_CLUSTER,
+                                "this node belongs to cluster "
+                                        + clusterId
+                                        + ", and the call is for another one"));
+        var trailers = rejection.getTrailers();
+        wrapped.close(rejection.getStatus(), trailers == null ? new Metadata() : trailers);
+        return new ServerCall.Listener<>() {};
+    }
+
+    private final class ClusterIdCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+        private boolean isClusterIdSent;
+
+        ClusterIdCall(ServerCall<Q, A> call) {
+            super(call);
+        }
+
+        @Override
+        public void sendHeaders(Metadata headers) {
+            isClusterIdSent = true;
+            headers.put(ClusterIdHeader.KEY, clusterId);
+            super.sendHeaders(headers);
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (!isClusterIdSent) {
+                trailers.put(ClusterIdHeader.KEY, clusterId);
+            }
+            super.close(status, trailers);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import com.google.protobuf.MessageLite;
+
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.broker.limits.OverloadErrors;
+import dev.weir.broker.limits.ResponseMemory;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.net.ProtocolDetector;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// Counts large responses until the transport has sent them, and fails a call with
+/// `NODE_OVERLOADED` if its response does not fit. Calls that carry records are counted by their
+/// services, and are left out.
+///
+/// **Threading:** thread-safe.
+public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterceptor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseSizeLimiter.class);
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        var method = call.getMethodDescriptor();
+        boolean hasRecords =
+                ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                        || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                        || GroupServiceGrpc.getConsumeMethod()
+                                .getFullMethodName()
+                                .equals(method.getFullMethodName());
+        if (hasRecords) {
+            return next.startCall(call, headers);
+        }
+        var counted = new CountedCall<>(call, memory);
+        return new SimpleForwardingServerCallListener<>(next.startCall(counted, headers)) {
+            @Override
+            public void onReady() {
+                counted.releaseIfSent();
+                super.onReady();
+            }
+
+            @Override
+            public void onCancel() {
+                counted.end();
+                super.onCancel();
+            }
+
+            @Override
+            public void onComplete() {
+                counted.end();
+                if (counted.isRejected) {
+                    // The service did not close the call, so it has yet to clean up.
+                    super.onCancel();
+                } else {
+                    super.onComplete();
+                }
+            }
+        };
+    }
+
+    private static final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+        private final ResponseMemory memory;
+        private final Queue<ResponseMemory.Lease> unsent = new ConcurrentLinkedQueue<>();
+        private volatile boolean isRejected;
+        private volatile boolean isEnded;
+
+        CountedCall(ServerCall<Q, A> call, ResponseMemory memory) {
+            super(call);
+            this.memory = memory;
+        }
+
+        @Override
+        public void sendMessage(A response) {
+            if (isRejected) {
+                return;
+            }
+            int bytes = response instanceof MessageLite message ? message.getSerializedSize() : 0;
+            if (bytes <= ResponseMemory.MAX_UNCOUNTED_BYTES) {
+                super.sendMessage(response);
+                return;
+            }
+            var lease = memory.lease();
+            if (!lease.trySet(bytes)) {
+                reject(bytes);
+                return;
+            }
+            try {
+                super.sendMessage(response);
+            } finally {
+                lease.onSerialized(this::closeConnection);
+                unsent.add(lease);
+                releaseIfSent();
+            }
+        }
+
+        private void reject(int responseBytes) {
+            isRejected = true;
+            var failure =
+                    ApiErrorMapper.toException(OverloadErrors.ofResponses(memory, responseBytes));
+            super.close(
+                    failure.getStatus(),
+                    Objects.requireNonNullElseGet(failure.getTrailers(), Metadata::new));
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (!isRejected) {
+                super.close(status, trailers);
+            }
+        }
+
+        /// A server cannot reset a call that it has already closed.
+        private void closeConnection() {
+            var channel = getAttributes().get(ProtocolDetector.CHANNEL);
+            if (channel != null) {
+                LOG.atWarn()
+                        .addKeyValue("client", channel.remoteAddress())
+                        .addKeyValue("request", getMethodDescriptor().getFullMethodName())
+                        .log(
+                                "Closing the connection of a client that does not read its"
+                                        + " response: other clients need the memory");
+                // From the head of the pipeline: HTTP/2's own close waits for open streams.
+                channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
+            }
+        }
+
+        void end() {
+            isEnded = true;
+            releaseIfSent();
+        }
+
+        void releaseIfSent() {
+            // A unary call is reported as ready only by its end.
+            if (isEnded
+                    || (!getMethodDescriptor().getType().serverSendsOneMessage() && isReady())) {
+                for (var lease = unsent.poll(); lease != null; lease = unsent.poll()) {
+                    lease.close();
+                }
+            }
+        }
+    }
+}

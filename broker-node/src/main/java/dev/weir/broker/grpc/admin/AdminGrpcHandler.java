@@ -1,0 +1,504 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.v1.AddVoterRequest;
+import dev.weir.api.v1.AddVoterResponse;
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.AlterConfigsRequest;
+import dev.weir.api.v1.AlterConfigsResponse;
+import dev.weir.api.v1.AlterTopicRequest;
+import dev.weir.api.v1.AlterTopicResponse;
+import dev.weir.api.v1.ConfigScope;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.CreateTopicResponse;
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
+import dev.weir.api.v1.DeleteRecordsRequest;
+import dev.weir.api.v1.DeleteRecordsResponse;
+import dev.weir.api.v1.DeleteTopicRequest;
+import dev.weir.api.v1.DeleteTopicResponse;
+import dev.weir.api.v1.DeletedRecords;
+import dev.weir.api.v1.DescribeConfigsRequest;
+import dev.weir.api.v1.DescribeConfigsResponse;
+import dev.weir.api.v1.ElectLeadersRequest;
+import dev.weir.api.v1.ElectLeadersResponse;
+import dev.weir.api.v1.ElectedPartition;
+import dev.weir.api.v1.ElectionType;
+import dev.weir.api.v1.QuorumVoter;
+import dev.weir.api.v1.RecordsToDelete;
+import dev.weir.api.v1.RemoveBrokerRequest;
+import dev.weir.api.v1.RemoveBrokerResponse;
+import dev.weir.api.v1.RemoveVoterRequest;
+import dev.weir.api.v1.RemoveVoterResponse;
+import dev.weir.api.v1.SalvagePartitionRequest;
+import dev.weir.api.v1.SalvagePartitionResponse;
+import dev.weir.api.v1.StartPosition;
+import dev.weir.api.v1.TopicDescription;
+import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.CommittedChange;
+import dev.weir.broker.admin.ConfigAdminService.Scope;
+import dev.weir.broker.admin.DeleteRecordsService;
+import dev.weir.broker.admin.DeletionAdminService;
+import dev.weir.broker.admin.DeletionOutcome;
+import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.TopicKey;
+import dev.weir.metadata.controller.core.CommandResult.LeadersElected;
+import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
+import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.core.OffsetQuery;
+
+import io.grpc.stub.StreamObserver;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+
+/// `weir.v1.AdminService`: translates for the admin room, which decides.
+public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBase {
+
+    private static final Pattern UUID_TEXT =
+            Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
+
+    private final MetadataContext context;
+    private final TopicDescriber topics;
+    private final AdminServices adminServices;
+    private final DeletionAdminService deletions;
+    private final ReplicaSalvageGrpcHandler salvageHandler;
+    private final UnaryCallExecutor calls;
+
+    public AdminGrpcHandler(
+            MetadataContext context,
+            TopicDescriber topics,
+            AdminServices adminServices,
+            DeletionAdminService deletions,
+            ReplicaSalvageGrpcHandler salvageHandler) {
+        this.salvageHandler = salvageHandler;
+        this.deletions = deletions;
+        this.context = context;
+        this.topics = topics;
+        this.adminServices = adminServices;
+        this.calls = new UnaryCallExecutor("admin", context.pool(), context.meters());
+    }
+
+    @Override
+    public void createTopic(
+            CreateTopicRequest request, StreamObserver<CreateTopicResponse> responseObserver) {
+        calls.execute(responseObserver, caller -> create(request, caller));
+    }
+
+    private CompletionStage<CreateTopicResponse> create(
+            CreateTopicRequest request, RequestContext caller) {
+        var requested =
+                new TopicAdminService.NewTopic(
+                        request.getName(),
+                        optionalValue(request.getPartitions()),
+                        optionalValue(request.getReplicationFactor()),
+                        ConfigMessages.inBaseUnits(request.getConfigsMap()),
+                        request.getValidateOnly());
+        return adminServices
+                .topics()
+                .create(requested, caller)
+                .thenApplyAsync(
+                        created ->
+                                CreateTopicResponse.newBuilder()
+                                        .setTopic(
+                                                describeCreated(created, requested.validateOnly()))
+                                        .setMetadataOffset(created.metadataOffset())
+                                        .build(),
+                        context.pool());
+    }
+
+    /// As this node has it, or as it would be made.
+    private TopicDescription describeCreated(
+            CommittedChange<TopicCreatedOrAltered> created, boolean validateOnly) {
+        var topic = created.result();
+        var image = image();
+        var existing = image.topics().topic(topic.topicId());
+        if (existing.isPresent() && !validateOnly) {
+            return topics.describe(image, existing.get());
+        }
+        return TopicDescription.newBuilder()
+                .setName(topic.name())
+                .addAllPartitions(
+                        MetadataImageMessages.partitions(
+                                topic.partitions(), topic.firstPartition(), image))
+                .build();
+    }
+
+    @Override
+    public void deleteTopic(
+            DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .topics()
+                                .delete(TopicRefs.key(request.getTopic()), caller)
+                                .thenApply(
+                                        deleted ->
+                                                DeleteTopicResponse.newBuilder()
+                                                        .setTopicId(
+                                                                TopicRefs.bytes(
+                                                                        deleted.result().topicId()))
+                                                        .setMetadataOffset(deleted.metadataOffset())
+                                                        .build()));
+    }
+
+    @Override
+    public void alterTopic(
+            AlterTopicRequest request, StreamObserver<AlterTopicResponse> responseObserver) {
+        calls.execute(responseObserver, caller -> alter(request, caller));
+    }
+
+    private CompletionStage<AlterTopicResponse> alter(
+            AlterTopicRequest request, RequestContext caller) {
+        var requested =
+                new TopicAdminService.AlterRequest(
+                        optionalValue(request.getPartitions()),
+                        changes(request.getSetConfigsMap(), request.getRemoveConfigsList()),
+                        request.getValidateOnly());
+        return deletions
+                .alterTopic(
+                        TopicRefs.key(request.getTopic()),
+                        requested,
+                        request.getAllowDeletion(),
+                        caller)
+                .thenApplyAsync(
+                        planned -> {
+                            var altered = planned.result();
+                            var response =
+                                    AlterTopicResponse.newBuilder()
+                                            .setTopic(topics.describe(image(), altered.topic()))
+                                            .addAllWarnings(altered.warnings())
+                                            .setMetadataOffset(altered.metadataOffset());
+                            DeletionMessages.plan(planned.plan())
+                                    .ifPresent(response::setDeletionPlan);
+                            return response.build();
+                        },
+                        context.pool());
+    }
+
+    @Override
+    public void deleteRecords(
+            DeleteRecordsRequest request, StreamObserver<DeleteRecordsResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .records()
+                                .delete(
+                                        request.getPartitionsList().stream()
+                                                .map(AdminGrpcHandler::toDeletionRequest)
+                                                .toList(),
+                                        caller)
+                                .thenApply(
+                                        outcomes ->
+                                                DeleteRecordsResponse.newBuilder()
+                                                        .addAllPartitions(
+                                                                outcomes.stream()
+                                                                        .map(this::toMessage)
+                                                                        .toList())
+                                                        .build()));
+    }
+
+    private static DeleteRecordsService.PartitionRequest toDeletionRequest(
+            RecordsToDelete records) {
+        return new DeleteRecordsService.PartitionRequest(
+                new PartitionKey(TopicRefs.key(records.getTopic()), records.getPartition()),
+                deleteBefore(records.getBefore()));
+    }
+
+    /// Nothing goes because of a field that was forgotten.
+    private static ReadStart deleteBefore(StartPosition before) {
+        return switch (before.getPositionCase()) {
+            case EARLIEST -> new ReadStart.Lookup(new OffsetQuery.Earliest());
+            case LATEST -> new ReadStart.Lookup(new OffsetQuery.Latest());
+            case OFFSET -> new ReadStart.At(before.getOffset());
+            case TIMESTAMP_MS ->
+                    new ReadStart.Lookup(new OffsetQuery.ForTimestamp(before.getTimestampMs()));
+            case POSITION_NOT_SET ->
+                    throw new ApiException(
+                            ApiError.badField(
+                                    "before",
+                                    "must say which records go: offset, timestamp_ms, or latest for"
+                                            + " all that there are"));
+        };
+    }
+
+    private DeletedRecords toMessage(DeletionOutcome outcome) {
+        var deleted =
+                DeletedRecords.newBuilder()
+                        .setTopic(outcome.topic())
+                        .setPartition(outcome.partition());
+        switch (outcome) {
+            case DeletionOutcome.Deleted(_, _, long logStartOffset) ->
+                    deleted.setLogStartOffset(logStartOffset);
+            case DeletionOutcome.Rejected(_, _, var error) -> {
+                context.meters().rejected("admin", error.reason().name());
+                deleted.setError(ApiErrorMapper.toStatus(error));
+            }
+        }
+        return deleted.build();
+    }
+
+    @Override
+    public void salvagePartition(
+            SalvagePartitionRequest request,
+            StreamObserver<SalvagePartitionResponse> responseObserver) {
+        var partition = request.getPartition();
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .salvage()
+                                .salvage(
+                                        new PartitionKey(
+                                                TopicRefs.key(partition.getTopic()),
+                                                partition.getPartition()),
+                                        request.getExecute(),
+                                        request.getIgnoreUnavailable(),
+                                        caller,
+                                        salvageHandler::replica)
+                                .thenApply(SalvageMessages::response));
+    }
+
+    @Override
+    public void describeConfigs(
+            DescribeConfigsRequest request,
+            StreamObserver<DescribeConfigsResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> {
+                    var described =
+                            adminServices.configs().describe(scope(request.getScope()), caller);
+                    return CompletableFuture.completedStage(
+                            DescribeConfigsResponse.newBuilder()
+                                    .addAllConfigs(ConfigMessages.entries(described.values()))
+                                    .setMetadataOffset(described.metadataOffset())
+                                    .build());
+                });
+    }
+
+    @Override
+    public void alterConfigs(
+            AlterConfigsRequest request, StreamObserver<AlterConfigsResponse> responseObserver) {
+        calls.execute(responseObserver, caller -> alter(request, caller));
+    }
+
+    private CompletionStage<AlterConfigsResponse> alter(
+            AlterConfigsRequest request, RequestContext caller) {
+        return deletions
+                .alterConfigs(
+                        scope(request.getScope()),
+                        changes(request.getSetMap(), request.getRemoveList()),
+                        request.getValidateOnly(),
+                        request.getAllowDeletion(),
+                        caller)
+                .thenApply(
+                        planned -> {
+                            var response =
+                                    AlterConfigsResponse.newBuilder()
+                                            .setMetadataOffset(planned.result().metadataOffset());
+                            DeletionMessages.plan(planned.plan())
+                                    .ifPresent(response::setDeletionPlan);
+                            return response.build();
+                        });
+    }
+
+    @Override
+    public void deleteOrphanedPartitions(
+            DeleteOrphanedPartitionsRequest request,
+            StreamObserver<DeleteOrphanedPartitionsResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        deletions
+                                .deleteOrphans(
+                                        request.getNodeId(),
+                                        DeletionMessages.topicIds(request),
+                                        request.getAllowDeletion(),
+                                        caller)
+                                .thenApply(DeletionMessages::orphans));
+    }
+
+    @Override
+    public void addVoter(
+            AddVoterRequest request, StreamObserver<AddVoterResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .cluster()
+                                .addVoter(
+                                        request.getNodeId(),
+                                        directoryId(request.getDirectoryId()),
+                                        request.getHost(),
+                                        request.getPort(),
+                                        caller)
+                                .thenApply(
+                                        changed ->
+                                                AddVoterResponse.newBuilder()
+                                                        .addAllVoters(voters(changed))
+                                                        .build()));
+    }
+
+    @Override
+    public void removeVoter(
+            RemoveVoterRequest request, StreamObserver<RemoveVoterResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .cluster()
+                                .removeVoter(
+                                        request.getNodeId(),
+                                        directoryId(request.getDirectoryId()),
+                                        caller)
+                                .thenApply(
+                                        changed ->
+                                                RemoveVoterResponse.newBuilder()
+                                                        .addAllVoters(voters(changed))
+                                                        .build()));
+    }
+
+    private static List<QuorumVoter> voters(CommittedChange<VotersUpdated> changed) {
+        return changed.result().voters().stream()
+                .map(
+                        voter ->
+                                QuorumVoter.newBuilder()
+                                        .setNodeId(voter.nodeId())
+                                        .setPeerId(voter.nodeId() + "-" + voter.directoryId())
+                                        .setAddress(voter.endpoint().toString())
+                                        .build())
+                .toList();
+    }
+
+    @Override
+    public void removeBroker(
+            RemoveBrokerRequest request, StreamObserver<RemoveBrokerResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .cluster()
+                                .removeBroker(request.getNodeId(), caller)
+                                .thenApply(
+                                        changed ->
+                                                RemoveBrokerResponse.newBuilder()
+                                                        .setMetadataOffset(changed.metadataOffset())
+                                                        .build()));
+    }
+
+    @Override
+    public void electLeaders(
+            ElectLeadersRequest request, StreamObserver<ElectLeadersResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .cluster()
+                                .electLeaders(
+                                        request.getPartitionsList().stream()
+                                                .map(
+                                                        each ->
+                                                                new PartitionKey(
+                                                                        TopicRefs.key(
+                                                                                each.getTopic()),
+                                                                        each.getPartition()))
+                                                .toList(),
+                                        kind(request.getType()),
+                                        caller)
+                                .thenApply(this::toResponse));
+    }
+
+    private ElectLeadersResponse toResponse(CommittedChange<LeadersElected> changed) {
+        var response =
+                ElectLeadersResponse.newBuilder().setMetadataOffset(changed.metadataOffset());
+        var topics = image().topics();
+        for (var partition : changed.result().changed()) {
+            topics.topic(partition.topicId())
+                    .ifPresent(
+                            topic ->
+                                    response.addElected(
+                                            ElectedPartition.newBuilder()
+                                                    .setTopic(topic.name())
+                                                    .setPartition(partition.partition())));
+        }
+        return response.build();
+    }
+
+    private static ElectionKind kind(ElectionType type) {
+        return switch (type) {
+            case ELECTION_TYPE_PREFERRED -> ElectionKind.PREFERRED;
+            case ELECTION_TYPE_UNCLEAN -> ElectionKind.UNCLEAN;
+            case ELECTION_TYPE_UNSPECIFIED, UNRECOGNIZED ->
+                    throw new ApiException(
+                            ApiError.badField("type", "must be preferred or unclean"));
+        };
+    }
+
+    private ClusterImage image() {
+        return context.metadata().image();
+    }
+
+    private static UUID directoryId(String text) {
+        return uuid("directory_id", text);
+    }
+
+    static UUID uuid(String field, String text) {
+        if (!UUID_TEXT.matcher(text).matches()) {
+            throw new ApiException(ApiError.badField(field, "must be a UUID"));
+        }
+        return UUID.fromString(text);
+    }
+
+    /// What a number means whose default the controller knows.
+    private static OptionalInt optionalValue(int value) {
+        return value == 0 ? OptionalInt.empty() : OptionalInt.of(value);
+    }
+
+    private static SortedMap<String, Optional<String>> changes(
+            Map<String, String> set, List<String> remove) {
+        var changes = new TreeMap<String, Optional<String>>();
+        ConfigMessages.inBaseUnits(set)
+                .forEach((key, value) -> changes.put(key, Optional.of(value)));
+        for (var key : remove) {
+            if (changes.put(key, Optional.empty()) != null) {
+                throw new ApiException(
+                        ApiError.badField(
+                                "remove", "names a key twice: " + MessageSanitizer.quote(key)));
+            }
+        }
+        return changes;
+    }
+
+    private static Scope scope(ConfigScope scope) {
+        return switch (scope.getScopeCase()) {
+            case CLUSTER -> new Scope.Cluster();
+            case BROKER -> new Scope.Broker(scope.getBroker());
+            case TOPIC -> new Scope.Topic(new TopicKey.ByName(scope.getTopic()));
+            case GROUP -> new Scope.Group(scope.getGroup());
+            case SCOPE_NOT_SET ->
+                    throw new ApiException(
+                            ApiError.badField("scope", "must be cluster, broker, topic or group"));
+        };
+    }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.ConfigSource;
+import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.ConfigUnit;
+import dev.weir.metadata.config.GroupConfigKeys;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Configuration in the words of the API. Stateless.
+final class ConfigMessages {
+
+    private ConfigMessages() {}
+
+    static List<ConfigEntry> entries(List<EffectiveConfigValue> values) {
+        return values.stream()
+                .map(
+                        value ->
+                                ConfigEntry.newBuilder()
+                                        .setName(value.name())
+                                        .setValue(value.value())
+                                        .setSource(source(value.source()))
+                                        .setDefaultValue(value.defaultValue())
+                                        .setDescription(value.description())
+                                        .setDynamic(value.isDynamic())
+                                        .setSensitive(value.isSensitive())
+                                        .build())
+                .toList();
+    }
+
+    /// Replaces values such as `7d` and `10GiB` with plain numbers, which is how they are stored.
+    ///
+    /// @throws ApiException `INVALID_CONFIG` if a duration or size is malformed
+    static Map<String, String> inBaseUnits(Map<String, String> configs) {
+        var converted = new TreeMap<String, String>();
+        configs.forEach((key, value) -> converted.put(key, inBaseUnit(key, value)));
+        return converted;
+    }
+
+    private static String inBaseUnit(String key, String value) {
+        if (ConfigKeys.key(key).or(() -> GroupConfigKeys.key(key)).isEmpty()) {
+            // The controller rejects the key, and suggests a similar one.
+            return value;
+        }
+        try {
+            return ConfigUnit.normalize(key, value);
+        } catch (IllegalArgumentException e) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.INVALID_CONFIG,
+                            key
+                                    + " cannot be "
+                                    + MessageSanitizer.quote(value)
+                                    + ": "
+                                    + e.getMessage()));
+        }
+    }
+
+    static ConfigSource source(ConfigResolver.Source source) {
+        return switch (source) {
+            case TOPIC -> ConfigSource.CONFIG_SOURCE_TOPIC;
+            case GROUP -> ConfigSource.CONFIG_SOURCE_GROUP;
+            case BROKER -> ConfigSource.CONFIG_SOURCE_BROKER;
+            case CLUSTER -> ConfigSource.CONFIG_SOURCE_CLUSTER;
+            case FILE -> ConfigSource.CONFIG_SOURCE_FILE;
+            case DEFAULT -> ConfigSource.CONFIG_SOURCE_DEFAULT;
+        };
+    }
+}

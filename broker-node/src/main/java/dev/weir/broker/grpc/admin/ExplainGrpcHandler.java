@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.v1.ExplainClusterRequest;
+import dev.weir.api.v1.ExplainClusterResponse;
+import dev.weir.api.v1.ExplainGroupRequest;
+import dev.weir.api.v1.ExplainGroupResponse;
+import dev.weir.api.v1.ExplainPartitionRequest;
+import dev.weir.api.v1.ExplainPartitionResponse;
+import dev.weir.api.v1.ExplainRecordRequest;
+import dev.weir.api.v1.ExplainRecordResponse;
+import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.error.TopicErrors;
+import dev.weir.broker.explain.core.LeaderReport;
+import dev.weir.broker.explain.core.PartitionFacts;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.health.core.ClusterHealth;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.routing.LeaderCall;
+import dev.weir.broker.routing.LeaderQuery;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.replica.Partition;
+import dev.weir.replica.core.NotLeaderHint;
+import dev.weir.replica.core.ReplicaReport;
+
+import io.grpc.Channel;
+import io.grpc.stub.StreamObserver;
+
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/// `weir.v1.ExplainService`: gathers the facts, which `explain.core` judges. The leader is asked;
+/// where there is none, or it does not answer soon, this node tells what the metadata say.
+public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceImplBase {
+
+    /// How long a leader may take: a person waits, and silence is an answer too.
+    static final long LEADER_TIMEOUT_MS = 3_000;
+
+    private final ExplainContext context;
+    private final ExplainMessages messages;
+    private final GroupExplainer groups;
+    private final Function<RequestContext, CompletionStage<ClusterHealth>> health;
+    private final UnaryCallExecutor calls;
+
+    /// @param health looks at the whole cluster for a caller
+    public ExplainGrpcHandler(
+            ExplainContext context,
+            Function<RequestContext, CompletionStage<ClusterHealth>> health) {
+        this.health = health;
+        this.context = context;
+        this.messages = new ExplainMessages(context.nodeId());
+        this.groups = new GroupExplainer(context, messages);
+        this.calls =
+                new UnaryCallExecutor(
+                        "explain", context.metadata().pool(), context.metadata().meters());
+    }
+
+    @Override
+    public void explainPartition(
+            ExplainPartitionRequest request,
+            StreamObserver<ExplainPartitionResponse> responseObserver) {
+        var explainer =
+                new Explainer<ExplainPartitionResponse>() {
+                    @Override
+                    public CompletionStage<ExplainPartitionResponse> explainOnLeader(
+                            Partition leader, PartitionFacts facts, ReplicaReport report) {
+                        return CompletableFuture.completedStage(messages.partition(facts));
+                    }
+
+                    @Override
+                    public ExplainPartitionResponse explainWithoutLeader(PartitionFacts facts) {
+                        return messages.partition(facts);
+                    }
+
+                    @Override
+                    public void forwardTo(
+                            Channel leader, StreamObserver<ExplainPartitionResponse> observer) {
+                        ExplainServiceGrpc.newStub(leader).explainPartition(request, observer);
+                    }
+                };
+        calls.execute(
+                responseObserver,
+                caller -> explain(caller, request.getTopic(), request.getPartition(), explainer));
+    }
+
+    @Override
+    public void explainRecord(
+            ExplainRecordRequest request, StreamObserver<ExplainRecordResponse> responseObserver) {
+        long offset = request.getOffset();
+        var explainer =
+                new Explainer<ExplainRecordResponse>() {
+                    @Override
+                    public CompletionStage<ExplainRecordResponse> explainOnLeader(
+                            Partition leader, PartitionFacts facts, ReplicaReport report) {
+                        return leader.contentAt(offset)
+                                .thenApplyAsync(
+                                        content -> messages.record(facts, report, offset, content),
+                                        context.metadata().pool());
+                    }
+
+                    @Override
+                    public ExplainRecordResponse explainWithoutLeader(PartitionFacts facts) {
+                        return messages.record(facts);
+                    }
+
+                    @Override
+                    public void forwardTo(
+                            Channel leader, StreamObserver<ExplainRecordResponse> observer) {
+                        ExplainServiceGrpc.newStub(leader).explainRecord(request, observer);
+                    }
+                };
+        calls.execute(
+                responseObserver,
+                caller -> {
+                    if (offset < 0) {
+                        throw new ApiException(
+                                ApiError.badField("offset", "must be 0 or more, not " + offset));
+                    }
+                    return explain(caller, request.getTopic(), request.getPartition(), explainer);
+                });
+    }
+
+    @Override
+    public void explainGroup(
+            ExplainGroupRequest request, StreamObserver<ExplainGroupResponse> responseObserver) {
+        calls.execute(responseObserver, caller -> groups.explain(request, caller));
+    }
+
+    @Override
+    public void explainCluster(
+            ExplainClusterRequest request,
+            StreamObserver<ExplainClusterResponse> responseObserver) {
+        calls.execute(
+                responseObserver, caller -> health.apply(caller).thenApply(messages::cluster));
+    }
+
+    /// One call's part of the way.
+    private interface Explainer<A> {
+
+        /// What there is to say on the leader's node.
+        CompletionStage<A> explainOnLeader(
+                Partition leader, PartitionFacts facts, ReplicaReport report);
+
+        /// What there is to say without the leader.
+        A explainWithoutLeader(PartitionFacts facts);
+
+        /// Asks the leader's node.
+        void forwardTo(Channel leader, StreamObserver<A> observer);
+    }
+
+    private <A> CompletionStage<A> explain(
+            RequestContext caller, TopicRef ref, int partition, Explainer<A> explainer) {
+        var topic = context.router().topic(TopicRefs.key(ref), caller, Operation.DESCRIBE);
+        var id = new TopicIdPartition(topic.topicId(), PartitionRouter.partition(topic, partition));
+        var errors = new PartitionErrors(topic.name(), partition, OptionalInt.empty());
+        if (caller.isForwarded()) {
+            return explainLocally(
+                    context.router().replica(id, OptionalInt.empty()), errors, explainer);
+        }
+        if (topic.partitions().get(partition).leader().isEmpty()) {
+            var noLeader = new LeaderReport.Unavailable("there is none");
+            return CompletableFuture.completedStage(
+                    explainer.explainWithoutLeader(facts(id, noLeader)));
+        }
+        long nowMs = StreamTimer.nowMs();
+        long waitMs = caller.timeoutMs(nowMs, LEADER_TIMEOUT_MS);
+        var result = new CompletableFuture<A>();
+        new LeaderCall<>(
+                        context.forwarding(),
+                        context.router().partitions(),
+                        new LeaderCall.Target(caller.principal(), id, errors, nowMs + waitMs),
+                        new LeaderQuery<>(
+                                (replica, onRejected) ->
+                                        relayResult(
+                                                explainLocally(replica, errors, explainer),
+                                                result,
+                                                onRejected),
+                                explainer::forwardTo,
+                                result))
+                .start();
+        return result.orTimeout(waitMs, TimeUnit.MILLISECONDS)
+                .exceptionallyAsync(
+                        failure ->
+                                explainer.explainWithoutLeader(
+                                        facts(
+                                                id,
+                                                new LeaderReport.Unavailable(
+                                                        describeFailure(failure)))),
+                        context.metadata().pool());
+    }
+
+    private static <A> void relayResult(
+            CompletionStage<A> stage, CompletableFuture<A> result, Consumer<ApiError> onRejected) {
+        var _ =
+                stage.whenComplete(
+                        (response, failure) -> {
+                            if (failure == null) {
+                                result.complete(response);
+                            } else if (UnaryCallExecutor.unwrap(failure)
+                                    instanceof ApiException rejection) {
+                                onRejected.accept(rejection.error());
+                            } else {
+                                result.completeExceptionally(failure);
+                            }
+                        });
+    }
+
+    /// @return fails with `NOT_LEADER` where the replica does not lead
+    private <A> CompletionStage<A> explainLocally(
+            Partition replica, PartitionErrors errors, Explainer<A> explainer) {
+        return replica.report()
+                .thenComposeAsync(
+                        report -> {
+                            var role = report.role();
+                            if (role.leaderId() != context.nodeId()) {
+                                throw new ApiException(
+                                        errors.notLeader(
+                                                new NotLeaderHint(
+                                                        role.leaderId(), role.leaderEpoch())));
+                            }
+                            long flushMs = context.oldestFlushMs().getAsLong();
+                            var leaderReport =
+                                    new LeaderReport.Available(
+                                            report,
+                                            flushMs,
+                                            context.clockWarning().get(),
+                                            replica.status().isCorrupt());
+                            return explainer.explainOnLeader(
+                                    replica, facts(replica.id(), leaderReport), report);
+                        },
+                        context.metadata().pool());
+    }
+
+    private PartitionFacts facts(TopicIdPartition id, LeaderReport leader) {
+        var source = context.metadata().metadata();
+        var image = source.image();
+        var topic =
+                image.topics()
+                        .topic(id.topicId())
+                        .orElseThrow(() -> new ApiException(TopicErrors.unknown(id.topicId())));
+        return new PartitionFacts(
+                image,
+                topic,
+                id.partition(),
+                context.metadata().configs().resolver(image),
+                source.status().leaderId().isPresent(),
+                leader);
+    }
+
+    /// Why the leader told nothing. A defect is no reason, and goes on as it is.
+    static String describeFailure(Throwable failure) {
+        return switch (UnaryCallExecutor.unwrap(failure)) {
+            case TimeoutException _ -> "it does not answer";
+            case RejectedExecutionException _ -> "it has more to do than it can queue";
+            case ApiException rejection when rejection.error().reason() == ErrorReason.NO_LEADER ->
+                    "it does not answer";
+            case ApiException rejection -> rejection.error().message();
+            case Throwable defect -> throw new CompletionException(defect);
+        };
+    }
+}

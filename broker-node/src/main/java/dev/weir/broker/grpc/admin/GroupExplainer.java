@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.v1.ExplainGroupRequest;
+import dev.weir.api.v1.ExplainGroupResponse;
+import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.explain.core.EffectiveSetting;
+import dev.weir.broker.explain.core.GroupFacts;
+import dev.weir.broker.explain.core.GroupFindings;
+import dev.weir.broker.group.CoordinatorClient;
+import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupTime;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.group.GroupMembershipMessages;
+import dev.weir.broker.routing.LogBoundsFetcher;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/// Explains groups: the coordinator's node gathers the facts and judges. Where there is none, or it
+/// does not answer soon, the node that was asked says so.
+final class GroupExplainer {
+
+    private final ExplainContext context;
+    private final ExplainMessages messages;
+    private final CoordinatorClient calls;
+    private final LogBoundsFetcher bounds;
+
+    GroupExplainer(ExplainContext context, ExplainMessages messages) {
+        this.context = context;
+        this.messages = messages;
+        this.calls = new CoordinatorClient(context.groups(), context.router().partitions());
+        this.bounds = new LogBoundsFetcher(context.forwarding(), context.router().partitions());
+    }
+
+    CompletionStage<ExplainGroupResponse> explain(
+            ExplainGroupRequest request, RequestContext caller) {
+        var group = GroupMembershipMessages.requireGroupName(request.getGroup());
+        context.groups().access().requireGroup(caller, Operation.DESCRIBE, group);
+        if (OffsetsTopic.find(image()).isEmpty()) {
+            // There is nobody to ask.
+            return CompletableFuture.completedStage(explainUnknownGroup(group));
+        }
+        long waitMs = caller.timeoutMs(StreamTimer.nowMs(), ExplainGrpcHandler.LEADER_TIMEOUT_MS);
+        var result =
+                calls.callExisting(
+                        caller,
+                        new CoordinatorClient.Request<>(
+                                group,
+                                GroupEvent.DescribeGroup::new,
+                                effect ->
+                                        evaluate(
+                                                CoordinatorClient.snapshotOf(effect),
+                                                caller.principal()),
+                                (node, observer) ->
+                                        ExplainServiceGrpc.newStub(node)
+                                                .explainGroup(request, observer)),
+                        waitMs);
+        return caller.isForwarded()
+                ? result
+                : result.toCompletableFuture()
+                        .orTimeout(waitMs, TimeUnit.MILLISECONDS)
+                        .exceptionallyAsync(
+                                failure -> explainWithoutCoordinator(group, failure),
+                                context.metadata().pool());
+    }
+
+    private ClusterImage image() {
+        return context.metadata().metadata().image();
+    }
+
+    private EffectiveSetting offsetsRetention() {
+        var key = ConfigKeys.OFFSETS_RETENTION_MS;
+        var value = context.metadata().configs().resolver(image()).forCluster(key);
+        return new EffectiveSetting(key.name(), value.value(), value.source());
+    }
+
+    private ExplainGroupResponse explainUnknownGroup(String group) {
+        return messages.group(GroupFindings.unknown(group, offsetsRetention()), image().offset());
+    }
+
+    /// What there is to say without a coordinator.
+    private ExplainGroupResponse explainWithoutCoordinator(String group, Throwable failure) {
+        if (UnaryCallExecutor.unwrap(failure) instanceof ApiException rejection
+                && rejection.error().reason() == ErrorReason.UNKNOWN_GROUP) {
+            return explainUnknownGroup(group);
+        }
+        var image = image();
+        int partition =
+                OffsetsTopic.partitionOf(group, OffsetsTopic.find(image).orElseThrow()).partition();
+        return messages.group(
+                GroupFindings.coordinatorUnresponsive(
+                        OffsetsTopic.NAME, partition, ExplainGrpcHandler.describeFailure(failure)),
+                image.offset());
+    }
+
+    /// The coordinator's thread has other groups to see to.
+    private CompletionStage<ExplainGroupResponse> evaluate(
+            GroupSnapshot group, Principal principal) {
+        var now = new GroupTime(StreamTimer.nowMs(), System.currentTimeMillis());
+        var image = image();
+        var partitions = List.copyOf(group.partitions());
+        return CompletableFuture.completedFuture(partitions)
+                .thenComposeAsync(ids -> bounds.fetch(ids, principal), context.metadata().pool())
+                .thenApply(
+                        boundsById ->
+                                messages.group(
+                                        new GroupFacts(
+                                                group, image, boundsById, offsetsRetention(), now),
+                                        boundsById));
+    }
+}

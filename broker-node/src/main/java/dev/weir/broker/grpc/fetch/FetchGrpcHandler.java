@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.fetch;
+
+import com.google.protobuf.MessageLite;
+
+import dev.weir.api.v1.FetchRequest;
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.ListOffsetsRequest;
+import dev.weir.api.v1.ListOffsetsResponse;
+import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.ReadResponse;
+import dev.weir.api.v1.SearchRequest;
+import dev.weir.api.v1.SearchResponse;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.grpc.CallerInterceptor;
+import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.routing.LeaderCall;
+import dev.weir.broker.routing.ListOffsetsLeaderQuery;
+import dev.weir.broker.routing.LocalReplicaQuery;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.replica.Partition;
+
+import io.grpc.Channel;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.OptionalInt;
+import java.util.function.Consumer;
+
+/// `weir.v1.FetchService`. Nothing here blocks.
+public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBase {
+
+    private final FetchContext context;
+
+    public FetchGrpcHandler(FetchContext context) {
+        this.context = context;
+    }
+
+    /// Serves `Fetch`, whose answers are written by [FetchResponseMarshaller].
+    public StreamObserver<FetchRequest> open(
+            StreamObserver<ZeroCopyFetchResponse> responseObserver) {
+        var call = (ServerCallStreamObserver<ZeroCopyFetchResponse>) responseObserver;
+        var stream = new FetchStream(context, CallerInterceptor.caller(), call);
+        stream.start();
+        return stream;
+    }
+
+    @Override
+    public void read(ReadRequest request, StreamObserver<ReadResponse> responseObserver) {
+        runOrReject(
+                responseObserver,
+                () -> {
+                    var caller = CallerInterceptor.caller();
+                    UnaryReadCall.validate(request);
+                    var epoch = epoch(request.hasLeaderEpoch(), request.getLeaderEpoch());
+                    var subject =
+                            subject(
+                                    caller,
+                                    new RequestTarget(
+                                            request.getTopic(),
+                                            request.getPartition(),
+                                            Operation.READ,
+                                            epoch),
+                                    request.getMaxWaitMs());
+                    var memory = context.memory().lease();
+                    var query = new ReadQuery(request, subject.errors(), responseObserver, memory);
+                    start(caller, subject, epoch, query, responseObserver, memory::close);
+                });
+    }
+
+    @Override
+    public void listOffsets(
+            ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> responseObserver) {
+        runOrReject(
+                responseObserver,
+                () -> {
+                    var caller = CallerInterceptor.caller();
+                    var epoch = epoch(request.hasLeaderEpoch(), request.getLeaderEpoch());
+                    var subject =
+                            subject(
+                                    caller,
+                                    new RequestTarget(
+                                            request.getTopic(),
+                                            request.getPartition(),
+                                            Operation.DESCRIBE,
+                                            epoch),
+                                    0);
+                    var query =
+                            new ListOffsetsLeaderQuery(
+                                    request,
+                                    subject.errors(),
+                                    response -> respond(responseObserver, response),
+                                    error -> reject(responseObserver, error));
+                    start(caller, subject, epoch, query, responseObserver, () -> {});
+                });
+    }
+
+    @Override
+    public void search(SearchRequest request, StreamObserver<SearchResponse> responseObserver) {
+        runOrReject(
+                responseObserver,
+                () -> {
+                    var caller = CallerInterceptor.caller();
+                    RecordSearchCall.validate(request);
+                    var subject =
+                            subject(
+                                    caller,
+                                    new RequestTarget(
+                                            request.getTopic(),
+                                            request.getPartition(),
+                                            Operation.READ,
+                                            OptionalInt.empty()),
+                                    0);
+                    var memory = context.memory().lease();
+                    var query =
+                            new SearchQuery(request, subject.errors(), responseObserver, memory);
+                    start(
+                            caller,
+                            subject,
+                            OptionalInt.empty(),
+                            query,
+                            responseObserver,
+                            memory::close);
+                });
+    }
+
+    private final class SearchQuery extends LocalReplicaQuery<SearchResponse> {
+
+        private final SearchRequest request;
+        private final PartitionErrors errors;
+        private final FetchMemory.Lease memory;
+        private volatile @Nullable RecordSearchCall activeCall;
+
+        SearchQuery(
+                SearchRequest request,
+                PartitionErrors errors,
+                StreamObserver<SearchResponse> responseObserver,
+                FetchMemory.Lease memory) {
+            super(
+                    response -> respond(responseObserver, response, memory),
+                    error -> reject(responseObserver, error));
+            this.memory = memory;
+            this.request = request;
+            this.errors = errors;
+        }
+
+        @Override
+        public void execute(Partition replica, Consumer<ApiError> onRejected) {
+            var call =
+                    new RecordSearchCall(
+                            context,
+                            request,
+                            replica,
+                            errors,
+                            memory,
+                            this::onResponse,
+                            onRejected);
+            activeCall = call;
+            call.start();
+        }
+
+        @Override
+        public void cancel() {
+            var call = activeCall;
+            if (call != null) {
+                call.cancel();
+            }
+        }
+
+        @Override
+        public void executeRemote(Channel leader, StreamObserver<SearchResponse> observer) {
+            FetchServiceGrpc.newStub(leader).search(request, observer);
+        }
+    }
+
+    /// What a request names.
+    private record RequestTarget(
+            TopicRef topic, int partition, Operation operation, OptionalInt leaderEpoch) {}
+
+    private LeaderCall.Target subject(RequestContext caller, RequestTarget target, long waitMs) {
+        var topic = context.router().topic(TopicRefs.key(target.topic), caller, target.operation);
+        int partition = PartitionRouter.partition(topic, target.partition);
+        long nowMs = StreamTimer.nowMs();
+        return new LeaderCall.Target(
+                caller.principal(),
+                new TopicIdPartition(topic.topicId(), partition),
+                new PartitionErrors(topic.name(), partition, target.leaderEpoch),
+                nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS + waitMs));
+    }
+
+    /// Another node's question is answered here or not at all.
+    ///
+    /// @param onEnded run when the response has been sent or the call is cancelled
+    private <A> void start(
+            RequestContext caller,
+            LeaderCall.Target subject,
+            OptionalInt epoch,
+            LocalReplicaQuery<A> query,
+            StreamObserver<A> responseObserver,
+            Runnable onEnded) {
+        var call =
+                new LeaderCall<>(
+                        context.forwarding(), context.router().partitions(), subject, query);
+        var observer = (ServerCallStreamObserver<A>) responseObserver;
+        observer.setOnCloseHandler(onEnded);
+        observer.setOnCancelHandler(
+                () -> {
+                    call.cancel();
+                    query.cancel();
+                    onEnded.run();
+                });
+        if (caller.isForwarded()) {
+            query.execute(context.router().replica(subject.partition(), epoch), query::onRejected);
+        } else {
+            call.start();
+        }
+    }
+
+    private final class ReadQuery extends LocalReplicaQuery<ReadResponse> {
+
+        private final ReadRequest request;
+        private final PartitionErrors errors;
+        private final FetchMemory.Lease memory;
+        private volatile @Nullable UnaryReadCall activeCall;
+
+        ReadQuery(
+                ReadRequest request,
+                PartitionErrors errors,
+                StreamObserver<ReadResponse> responseObserver,
+                FetchMemory.Lease memory) {
+            super(
+                    response -> respond(responseObserver, response, memory),
+                    error -> reject(responseObserver, error));
+            this.request = request;
+            this.errors = errors;
+            this.memory = memory;
+        }
+
+        @Override
+        public void execute(Partition replica, Consumer<ApiError> onRejected) {
+            var callContext =
+                    new UnaryReadCall.CallContext(
+                            replica, errors, memory, this::onResponse, onRejected);
+            var call = new UnaryReadCall(context, request, callContext);
+            activeCall = call;
+            call.start();
+        }
+
+        @Override
+        public void cancel() {
+            var call = activeCall;
+            if (call != null) {
+                call.cancel();
+            }
+        }
+
+        @Override
+        public void executeRemote(Channel leader, StreamObserver<ReadResponse> observer) {
+            FetchServiceGrpc.newStub(leader).read(request, observer);
+        }
+    }
+
+    private static OptionalInt epoch(boolean isSet, int epoch) {
+        return isSet ? OptionalInt.of(epoch) : OptionalInt.empty();
+    }
+
+    /// Responds with records, which are counted until the transport has sent them.
+    private static <A extends MessageLite> void respond(
+            StreamObserver<A> responseObserver, A response, FetchMemory.Lease memory) {
+        memory.add(response.getSerializedSize());
+        respond(responseObserver, response);
+    }
+
+    private static <A> void respond(StreamObserver<A> responseObserver, A response) {
+        responseObserver.onNext(response);
+        responseObserver.onCompleted();
+    }
+
+    private void runOrReject(StreamObserver<?> responseObserver, Runnable call) {
+        try {
+            call.run();
+        } catch (ApiException e) {
+            reject(responseObserver, e.error());
+        }
+    }
+
+    private void reject(StreamObserver<?> responseObserver, ApiError error) {
+        context.meters().rejected("fetch", error.reason().name());
+        responseObserver.onError(ApiErrorMapper.toException(error));
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.fetch;
+
+import dev.weir.api.v1.Subscribe;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.fetch.FetchSubscription;
+import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.StartPositionProtos;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.OptionalInt;
+
+/// Reads what a reader asks to subscribe to. Stateless.
+final class SubscribeRequestParser {
+
+    private SubscribeRequestParser() {}
+
+    /// No log has an offset below 0, whoever leads.
+    private static ReadStart start(Subscribe request) {
+        var start = StartPositionProtos.fromProto("start", request.getStart());
+        if (start instanceof ReadStart.At(long offset) && offset < 0) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.OFFSET_OUT_OF_RANGE,
+                            "offset " + offset + " is in no log: the first one is 0"));
+        }
+        return start;
+    }
+
+    /// A subscription as it is asked for.
+    ///
+    /// @param count of those that the stream has
+    /// @throws ApiException what is wrong with the request, whoever leads
+    static FetchSubscription parse(
+            Subscribe request, FetchContext context, RequestContext caller, int count) {
+        if (count >= context.limits().maxSubscriptions()) {
+            throw new ApiException(subscriptionLimitError(context.limits().maxSubscriptions()));
+        }
+        if (request.getMaxBytes() < 0) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "max_bytes", "must be 0 or more, not " + request.getMaxBytes()));
+        }
+        var topic =
+                context.router().topic(TopicRefs.key(request.getTopic()), caller, Operation.READ);
+        int partition = PartitionRouter.partition(topic, request.getPartition());
+        var epoch =
+                request.hasLeaderEpoch()
+                        ? OptionalInt.of(request.getLeaderEpoch())
+                        : OptionalInt.empty();
+        int maxBatchBytes = context.limits().maxBatchBytes();
+        int maxBytes =
+                request.getMaxBytes() == 0
+                        ? maxBatchBytes
+                        : Math.min(maxBatchBytes, request.getMaxBytes());
+        var target =
+                new FetchSubscription.Target(
+                        topic.name(), new TopicIdPartition(topic.topicId(), partition));
+        return new FetchSubscription(
+                request.getSubscriptionId(),
+                target,
+                start(request),
+                new FetchSubscription.Source(request.getRack(), request.getFromFollower()),
+                epoch,
+                maxBytes);
+    }
+
+    private static ApiError subscriptionLimitError(int limit) {
+        return ApiError.of(
+                        ErrorReason.SUBSCRIPTION_LIMIT,
+                        "a stream has at most " + limit + " subscriptions; open another stream")
+                .with("limit", limit)
+                .withViolation("stream.subscriptions.max", "at most " + limit + " subscriptions");
+    }
+}

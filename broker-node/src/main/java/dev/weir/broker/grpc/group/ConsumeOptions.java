@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.group;
+
+import dev.weir.api.v1.ConsumeStart;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.client.Assignor;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+
+import java.time.Duration;
+
+/// What the caller of a `Consume` stream asks for.
+///
+/// @param config of the member that works for it
+/// @param maxRecords records in one delivery
+/// @param maxDeliveries deliveries that may be unprocessed
+record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) {
+
+    /// What a stream may have read ahead, in bytes as stored; one larger batch comes alone.
+    static final int CREDIT_BYTES = 128 * 1024;
+
+    private static final int DEFAULT_RECORDS = 500;
+    private static final int MAX_RECORDS = 10_000;
+    private static final int DEFAULT_DELIVERIES = 4;
+    private static final int MAX_DELIVERIES = 1_000;
+
+    /// @throws ApiException `INVALID_REQUEST`
+    static ConsumeOptions of(ConsumeStart start) {
+        var requested = start.getSubscription();
+        GroupMembershipMessages.subscription(requested);
+        var config =
+                ConsumerConfig.builder(GroupMembershipMessages.requireGroupName(start.getGroup()))
+                        .topics(requested.getTopicsList().toArray(String[]::new))
+                        .autoOffsetReset(position(start))
+                        .manualCommit()
+                        .assignor(assignor(requested.getAssignorValue()))
+                        .rack(requested.getRack())
+                        .groupInstanceId(start.getInstanceId())
+                        .clientId(start.getClientId())
+                        .reader(new ReaderConfig(CREDIT_BYTES, CREDIT_BYTES));
+        if (start.getSkipCorrupt()) {
+            config.skipCorrupt();
+        }
+        if (!requested.getTopicPattern().isEmpty()) {
+            config.topicPattern(requested.getTopicPattern());
+        }
+        return new ConsumeOptions(
+                config.build(),
+                valueOrDefault("max_records", start.getMaxRecords(), DEFAULT_RECORDS, MAX_RECORDS),
+                valueOrDefault(
+                        "max_deliveries",
+                        start.getMaxDeliveries(),
+                        DEFAULT_DELIVERIES,
+                        MAX_DELIVERIES));
+    }
+
+    private static int valueOrDefault(String field, int requested, int defaultValue, int max) {
+        if (requested < 0 || requested > max) {
+            throw new ApiException(ApiError.badField(field, "must be 0 to " + max));
+        }
+        return requested == 0 ? defaultValue : requested;
+    }
+
+    private static StartPosition position(ConsumeStart start) {
+        return switch (start.getStart().getPositionCase()) {
+            case EARLIEST, POSITION_NOT_SET -> StartPosition.EARLIEST;
+            case LATEST -> StartPosition.LATEST;
+            case TIMESTAMP_MS -> new StartPosition.AtTimestamp(start.getStart().getTimestampMs());
+            case OFFSET ->
+                    throw new ApiException(
+                            ApiError.badField(
+                                    "start.offset", "is no start for several partitions"));
+        };
+    }
+
+    private static Assignor assignor(int number) {
+        return Assignor.valueOf(dev.weir.broker.group.core.AssignmentStrategy.of(number).name());
+    }
+
+    /// How long a partition that is to go waits for its deliveries.
+    Duration revocationTimeout() {
+        return config.rebalanceTimeout().multipliedBy(3).dividedBy(4);
+    }
+}

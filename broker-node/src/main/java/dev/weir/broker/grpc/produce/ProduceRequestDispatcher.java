@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.produce;
+
+import dev.weir.api.v1.ProduceRequest;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.InternalErrors;
+import dev.weir.broker.grpc.produce.RecordSetEncoder.Partitioner;
+import dev.weir.broker.limits.ParsedRequestLimits;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.net.WritableBytes;
+import dev.weir.broker.produce.BatchListener;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.record.RecordBatchFormat;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceReceipt;
+
+import java.util.List;
+import java.util.OptionalInt;
+
+/// Produce requests, of streams and of calls, as batches for a [ProduceSession]; receipts as
+/// answers.
+///
+/// **Threading:** any thread. Callers bring on a worker what [#needsWorker].
+public final class ProduceRequestDispatcher {
+
+    private final ProduceService produceService;
+    private final RecordSetEncoder encoder;
+    private final RequestMeters meters;
+
+    public ProduceRequestDispatcher(
+            ProduceService produceService, RecordSetEncoder encoder, RequestMeters meters) {
+        this.produceService = produceService;
+        this.encoder = encoder;
+        this.meters = meters;
+    }
+
+    /// Makes senders for streams and calls.
+    ProduceService produceService() {
+        return produceService;
+    }
+
+    /// Whether a request is a worker's: structured records are encoded, and compressed ones
+    /// decompressed to look through them, which may take tens of milliseconds for a few kilobytes.
+    static boolean needsWorker(ProduceRequest request) {
+        var batch = request.getRecordBatch();
+        int attributesOffset = RecordBatchFormat.ATTRIBUTES_POSITION + 1;
+        return request.hasRecords()
+                || (batch.size() > attributesOffset
+                        && (batch.byteAt(attributesOffset) & RecordBatchFormat.COMPRESSION_MASK)
+                                != 0);
+    }
+
+    /// Estimates the heap that a request takes until its batches are in a log. Structured records
+    /// are held twice, as objects and as batches that grow by doubling.
+    static long memoryBytes(ProduceRequest request) {
+        long sizeBytes = request.getSerializedSize();
+        if (!request.hasRecords()) {
+            return sizeBytes;
+        }
+        long parts = 0;
+        for (var record : request.getRecords().getRecordsList()) {
+            parts += 2 + record.getHeadersCount();
+        }
+        return 3 * sizeBytes + parts * ParsedRequestLimits.PART_BYTES;
+    }
+
+    /// Carries out a request. The message is consumed: its batch is stamped in place.
+    ///
+    /// @param deadlineMs monotonic; an acknowledgement that comes later is an unknown outcome
+    public void produce(
+            ProduceRequest request,
+            ProduceSession session,
+            long deadlineMs,
+            ProduceResponseCallback callback) {
+        var metered = new MeteredProduceCallback(callback, meters);
+        try {
+            var topic = session.topic(TopicRefs.key(request.getTopic()));
+            metered.onTopicResolved(topic);
+            var options =
+                    new ProduceSession.Options(
+                            acks(request), epoch(request), deadlineMs, request.getKeepOffsets());
+            switch (request.getPayloadCase()) {
+                case RECORD_BATCH -> appendBatch(request, topic, session, options, metered);
+                case RECORDS -> appendRecords(request, topic, session, options, metered);
+                case PAYLOAD_NOT_SET ->
+                        throw new ApiException(
+                                ApiError.badField("payload", "must be records or record_batch"));
+            }
+        } catch (ApiException e) {
+            metered.onRejected(e.error());
+        } catch (RuntimeException | Error e) {
+            metered.onRejected(InternalErrors.logAndConvert("the produce request", e));
+        }
+    }
+
+    private static void appendBatch(
+            ProduceRequest request,
+            TopicImage topic,
+            ProduceSession session,
+            ProduceSession.Options options,
+            ProduceResponseCallback callback) {
+        if (!request.hasPartition()) {
+            throw new ApiException(ApiError.badField("partition", "must be set with a batch"));
+        }
+        var topicId = topic.topicId();
+        int partition = request.getPartition();
+        var batch = WritableBytes.of(request.getRecordBatch());
+        boolean isAtLeastOnce = !ReceiptMessages.isSequenced(batch);
+        session.append(
+                topic,
+                partition,
+                batch,
+                options,
+                new BatchListener() {
+                    @Override
+                    public void onBytesReleased() {
+                        callback.onBytesReleased();
+                    }
+
+                    @Override
+                    public void onStored(ProduceReceipt receipt) {
+                        var written =
+                                ReceiptMessages.of(topicId, partition, receipt, isAtLeastOnce);
+                        callback.onAccepted(List.of(written), List.of());
+                    }
+
+                    @Override
+                    public void onRejected(ApiError error) {
+                        callback.onRejected(error);
+                    }
+                });
+    }
+
+    private void appendRecords(
+            ProduceRequest request,
+            TopicImage topic,
+            ProduceSession session,
+            ProduceSession.Options options,
+            ProduceResponseCallback callback) {
+        if (request.getKeepOffsets()) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "keep_offsets", "must not be set: only a record_batch has any"));
+        }
+        var fixed =
+                request.hasPartition()
+                        ? OptionalInt.of(PartitionRouter.partition(topic, request.getPartition()))
+                        : OptionalInt.empty();
+        int count = topic.partitions().size();
+        var placement = new Partitioner(fixed, count, produceService.keylessPartition(topic));
+        var batches = encoder.encode(topic, request.getRecords(), placement);
+        // Nothing is sent before it is known that every partition can be.
+        batches.forEach(batch -> session.requireLeader(topic, batch.partition(), options));
+        var collector =
+                new ReceiptCollector(topic.topicId(), request.getRecords(), batches, callback);
+        for (int index = 0; index < batches.size(); index++) {
+            var batch = batches.get(index);
+            session.append(
+                    topic, batch.partition(), batch.batch(), options, collector.listener(index));
+        }
+    }
+
+    private static Acks acks(ProduceRequest request) {
+        return switch (request.getAcks()) {
+            case ACKS_UNSPECIFIED, ACKS_ALL -> Acks.ALL;
+            case ACKS_LEADER -> Acks.LEADER;
+            case ACKS_NONE -> Acks.NONE;
+            case UNRECOGNIZED ->
+                    throw new ApiException(
+                            ApiError.badField(
+                                    "acks", "has an unknown value: " + request.getAcksValue()));
+        };
+    }
+
+    private static OptionalInt epoch(ProduceRequest request) {
+        return request.hasLeaderEpoch()
+                ? OptionalInt.of(request.getLeaderEpoch())
+                : OptionalInt.empty();
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.produce;
+
+import dev.weir.api.v1.Receipt;
+import dev.weir.api.v1.RecordPosition;
+import dev.weir.api.v1.RecordSet;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.grpc.produce.RecordSetEncoder.EncodedBatch;
+import dev.weir.broker.produce.BatchListener;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// Waits for all batches of one structured request and answers it once.
+///
+/// **Threading:** outcomes come on any threads.
+final class ReceiptCollector {
+
+    /// What became of one batch.
+    private sealed interface Outcome {
+
+        record Stored(Receipt receipt) implements Outcome {}
+
+        record Rejected(ApiError error) implements Outcome {}
+    }
+
+    private final UUID topicId;
+    private final int recordCount;
+    private final boolean isAtLeastOnce;
+    private final List<EncodedBatch> batches;
+    private final ProduceResponseCallback callback;
+    private final @Nullable Outcome[] outcomes;
+    private int remaining;
+
+    /// @param records of the request; only counted
+    ReceiptCollector(
+            UUID topicId,
+            RecordSet records,
+            List<EncodedBatch> batches,
+            ProduceResponseCallback callback) {
+        this.topicId = topicId;
+        this.recordCount = records.getRecordsCount();
+        this.isAtLeastOnce = !records.hasSequence();
+        this.batches = batches;
+        this.callback = callback;
+        this.outcomes = new Outcome[batches.size()];
+        this.remaining = batches.size();
+    }
+
+    /// Hears of the batch at this index.
+    BatchListener listener(int index) {
+        return new BatchListener() {
+            @Override
+            public void onStored(dev.weir.replica.core.ProduceReceipt receipt) {
+                int partition = batches.get(index).partition();
+                onOutcome(
+                        index,
+                        new Outcome.Stored(
+                                ReceiptMessages.of(topicId, partition, receipt, isAtLeastOnce)));
+            }
+
+            @Override
+            public void onRejected(ApiError error) {
+                onOutcome(index, new Outcome.Rejected(error));
+            }
+        };
+    }
+
+    private void onOutcome(int index, Outcome outcome) {
+        boolean isComplete;
+        synchronized (this) {
+            outcomes[index] = outcome;
+            isComplete = --remaining == 0;
+        }
+        if (isComplete) {
+            complete();
+        }
+    }
+
+    private void complete() {
+        var receipts = new ArrayList<Receipt>(batches.size());
+        var positions = new RecordPosition[recordCount];
+        var stored = new TreeSet<Integer>();
+        ApiError rejection = null;
+        for (int index = 0; index < outcomes.length; index++) {
+            var batch = batches.get(index);
+            switch (Objects.requireNonNull(outcomes[index])) {
+                case Outcome.Stored(Receipt receipt) -> {
+                    receipts.add(receipt);
+                    fillPositions(batch, receipt.getBaseOffset(), positions);
+                    stored.add(batch.partition());
+                }
+                case Outcome.Rejected(ApiError error) ->
+                        rejection = rejection == null ? error : rejection;
+            }
+        }
+        if (rejection == null) {
+            callback.onAccepted(receipts, Arrays.asList(positions));
+        } else if (stored.isEmpty()) {
+            callback.onRejected(rejection);
+        } else {
+            callback.onRejected(rejection.with("stored_partitions", stored));
+        }
+    }
+
+    private static void fillPositions(
+            EncodedBatch batch, long baseOffset, RecordPosition[] positions) {
+        long offset = baseOffset;
+        for (int index : batch.recordIndexes()) {
+            positions[index] =
+                    RecordPosition.newBuilder()
+                            .setPartition(batch.partition())
+                            .setOffset(offset++)
+                            .build();
+        }
+    }
+}

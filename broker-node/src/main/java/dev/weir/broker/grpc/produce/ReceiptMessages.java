@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.produce;
+
+import dev.weir.api.v1.Durability;
+import dev.weir.api.v1.Receipt;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFormat;
+
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/// Receipts as they go over the wire.
+final class ReceiptMessages {
+
+    private ReceiptMessages() {}
+
+    /// Whether a batch names its producer and sequence, so that it is stored once however often it
+    /// is sent.
+    static boolean isSequenced(ByteBuffer batch) {
+        return batch.limit() >= RecordBatchFormat.HEADER_BYTES
+                && RecordBatch.peek(batch, 0).hasProducerId();
+    }
+
+    /// @param atLeastOnce the request carried no sequence
+    static Receipt of(
+            UUID topicId,
+            int partition,
+            dev.weir.replica.core.ProduceReceipt receipt,
+            boolean atLeastOnce) {
+        var builder = Receipt.newBuilder();
+        if (receipt.logAppendTimeMs() != dev.weir.replica.core.ProduceReceipt.NO_TIMESTAMP) {
+            builder.setLogAppendTimeMs(receipt.logAppendTimeMs());
+        }
+        return builder.setTopicId(TopicRefs.bytes(topicId))
+                .setPartition(partition)
+                .setBaseOffset(receipt.baseOffset())
+                .setRecordCount(receipt.recordCount())
+                .setLeaderEpoch(receipt.leaderEpoch())
+                .setDurability(level(receipt.durability()))
+                .addAllReplicas(receipt.replicas())
+                .addAllDurableReplicas(receipt.durableReplicas())
+                .setDuplicate(receipt.duplicate())
+                .setAtLeastOnce(atLeastOnce)
+                .build();
+    }
+
+    private static Durability level(dev.weir.replica.core.Durability durability) {
+        return switch (durability) {
+            case LEADER -> Durability.DURABILITY_LEADER;
+            case REPLICATED -> Durability.DURABILITY_REPLICATED;
+            case FSYNC -> Durability.DURABILITY_FSYNC;
+        };
+    }
+}

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.status;
+
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
+import dev.weir.api.v1.DescribeGroupProgressRequest;
+import dev.weir.api.v1.DescribeGroupProgressResponse;
+import dev.weir.api.v1.DescribeNodesRequest;
+import dev.weir.api.v1.DescribeNodesResponse;
+import dev.weir.api.v1.ListChangesRequest;
+import dev.weir.api.v1.ListChangesResponse;
+import dev.weir.api.v1.SearchGroupsRequest;
+import dev.weir.api.v1.SearchGroupsResponse;
+import dev.weir.api.v1.SearchTopicsRequest;
+import dev.weir.api.v1.SearchTopicsResponse;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.health.HealthService;
+import dev.weir.broker.routing.NodeInfoClient;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.GroupSearch;
+import dev.weir.broker.status.TopicSearch;
+
+import io.grpc.stub.StreamObserver;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/// `weir.v1.ClusterStatusService`.
+public final class ClusterStatusGrpcHandler
+        extends ClusterStatusServiceGrpc.ClusterStatusServiceImplBase {
+
+    private static final int DEFAULT_ROWS = 100;
+    private static final int DEFAULT_CHANGES = 50;
+    private static final int MAX_ROWS = 1_000;
+
+    private final ClusterStatusService statusService;
+    private final HealthService health;
+    private final NodeInfoClient nodeClient;
+    private final UnaryCallExecutor calls;
+
+    /// @param nodeClient finds a node that keeps the past
+    public ClusterStatusGrpcHandler(
+            ClusterStatusService statusService,
+            HealthService health,
+            NodeInfoClient nodeClient,
+            UnaryCallExecutor calls) {
+        this.health = health;
+        this.statusService = statusService;
+        this.nodeClient = nodeClient;
+        this.calls = calls;
+    }
+
+    @Override
+    public void describeNodes(
+            DescribeNodesRequest request, StreamObserver<DescribeNodesResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> health.nodes(caller).thenApply(ClusterStatusMessages::nodes));
+    }
+
+    @Override
+    public void searchTopics(
+            SearchTopicsRequest request, StreamObserver<SearchTopicsResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> {
+                    var query =
+                            new TopicSearch.Query(
+                                    request.getNameContains(),
+                                    enumValue(
+                                            TopicSearch.Filter.values(),
+                                            request.getFilterValue(),
+                                            "kind"),
+                                    enumValue(
+                                            TopicSearch.Order.values(),
+                                            request.getOrderValue(),
+                                            "order"),
+                                    request.getAscending(),
+                                    requireNonNegative("skip", request.getSkip()),
+                                    limit(request.getMax(), DEFAULT_ROWS));
+                    return statusService
+                            .topics(query, caller)
+                            .thenApply(ClusterStatusMessages::topics);
+                });
+    }
+
+    @Override
+    public void searchGroups(
+            SearchGroupsRequest request, StreamObserver<SearchGroupsResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> {
+                    var query =
+                            new GroupSearch.Query(
+                                    request.getNameContains(),
+                                    enumValue(
+                                            GroupSearch.Filter.values(),
+                                            request.getFilterValue(),
+                                            "kind"),
+                                    enumValue(
+                                            GroupSearch.Order.values(),
+                                            request.getOrderValue(),
+                                            "order"),
+                                    request.getAscending(),
+                                    requireNonNegative("skip", request.getSkip()),
+                                    limit(request.getMax(), DEFAULT_ROWS));
+                    return statusService
+                            .groups(query, caller)
+                            .thenApply(ClusterStatusMessages::groups);
+                });
+    }
+
+    @Override
+    public void describeGroupProgress(
+            DescribeGroupProgressRequest request,
+            StreamObserver<DescribeGroupProgressResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        statusService
+                                .group(request.getGroup(), caller)
+                                .thenApply(
+                                        row ->
+                                                ClusterStatusMessages.progress(
+                                                        row, statusService.image())));
+    }
+
+    @Override
+    public void listChanges(
+            ListChangesRequest request, StreamObserver<ListChangesResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> {
+                    var query =
+                            new ClusterStatusService.ChangeQuery(
+                                    request.hasBeforeOffset()
+                                            ? request.getBeforeOffset()
+                                            : Long.MAX_VALUE,
+                                    limit(request.getMax(), DEFAULT_CHANGES),
+                                    request.getText(),
+                                    request.getUserInitiatedOnly(),
+                                    request.hasUntilMs() ? request.getUntilMs() : Long.MAX_VALUE);
+                    return statusService
+                            .changes(query, caller)
+                            .thenCompose(
+                                    found ->
+                                            found.isPresent()
+                                                    ? CompletableFuture.completedStage(
+                                                            ClusterStatusMessages.changes(
+                                                                    found.get()))
+                                                    : forwardToVoter(request, caller));
+                });
+    }
+
+    /// A node outside of the quorum keeps no past.
+    private CompletionStage<ListChangesResponse> forwardToVoter(
+            ListChangesRequest request, RequestContext caller) {
+        var voters = caller.isForwarded() ? List.<Integer>of() : statusService.voters();
+        return queryVoters(voters.iterator(), request, caller);
+    }
+
+    private CompletionStage<ListChangesResponse> queryVoters(
+            Iterator<Integer> voters, ListChangesRequest request, RequestContext caller) {
+        if (!voters.hasNext()) {
+            return CompletableFuture.failedStage(
+                    new ApiException(
+                            ApiError.of(
+                                    ErrorReason.NO_CONTROLLER,
+                                    "no voter of the metadata quorum answers, and only they keep"
+                                            + " the past")));
+        }
+        return nodeClient
+                .query(
+                        voters.next(),
+                        caller.principal(),
+                        (node, observer) ->
+                                ClusterStatusServiceGrpc.newStub(node)
+                                        .listChanges(request, observer),
+                        (ListChangesResponse response) -> response)
+                .thenCompose(
+                        (Optional<ListChangesResponse> found) ->
+                                found.<CompletionStage<ListChangesResponse>>map(
+                                                CompletableFuture::completedStage)
+                                        .orElseGet(() -> queryVoters(voters, request, caller)));
+    }
+
+    /// The API's numbers are the ordinals: `ClusterStatusApiTest` holds it.
+    private static <E> E enumValue(E[] values, int number, String field) {
+        if (number < 0 || number >= values.length) {
+            throw new ApiException(ApiError.badField(field, "there is no " + number));
+        }
+        return values[number];
+    }
+
+    private static int requireNonNegative(String field, int value) {
+        if (value < 0) {
+            throw new ApiException(ApiError.badField(field, "must be 0 or more, not " + value));
+        }
+        return value;
+    }
+
+    private static int limit(int requested, int defaultValue) {
+        return requireNonNegative("max", requested) == 0
+                ? defaultValue
+                : Math.min(requested, MAX_ROWS);
+    }
+}

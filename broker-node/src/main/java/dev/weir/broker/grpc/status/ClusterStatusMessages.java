@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.status;
+
+import dev.weir.api.v1.ChangeAuthor;
+import dev.weir.api.v1.DescribeGroupProgressResponse;
+import dev.weir.api.v1.DescribeNodesResponse;
+import dev.weir.api.v1.GroupRow;
+import dev.weir.api.v1.HistoryEntry;
+import dev.weir.api.v1.ListChangesResponse;
+import dev.weir.api.v1.NodeDescription;
+import dev.weir.api.v1.PartitionProgress;
+import dev.weir.api.v1.ProgressSample;
+import dev.weir.api.v1.SearchGroupsResponse;
+import dev.weir.api.v1.SearchTopicsResponse;
+import dev.weir.api.v1.TopicRow;
+import dev.weir.broker.grpc.group.GroupDescriptionMessages;
+import dev.weir.broker.health.HealthService;
+import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.GroupSearch;
+import dev.weir.broker.status.TopicSearch;
+import dev.weir.broker.status.core.LagTrend;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+
+/// The survey, in the words of the API. Stateless.
+final class ClusterStatusMessages {
+
+    private ClusterStatusMessages() {}
+
+    static DescribeNodesResponse nodes(HealthService.NodeList nodes) {
+        var response = DescribeNodesResponse.newBuilder().setAtMs(nodes.atMs());
+        nodes.nodes().forEach(node -> response.addNodes(node(node)));
+        return response.build();
+    }
+
+    private static NodeDescription node(HealthService.Node node) {
+        var registration = node.state().registration();
+        var message =
+                NodeDescription.newBuilder()
+                        .setNodeId(node.state().nodeId())
+                        .setAddress(registration.clientEndpoint().toString())
+                        .setRack(registration.rack().orElse(""))
+                        .setServing(!node.state().isFenced())
+                        .setController(node.isController())
+                        .setVoter(node.isVoter())
+                        .setLeaderships(node.leaderships())
+                        .setReplicas(node.replicas())
+                        .setSafeToStop(node.stopAdvice().safeToStop())
+                        .setStopReason(node.stopAdvice().reason());
+        node.fencedSinceMs().ifPresent(message::setFencedSinceMs);
+        node.process()
+                .ifPresent(
+                        machine -> {
+                            message.setVersion(machine.version()).setStartedMs(machine.startedMs());
+                            machine.directories()
+                                    .forEach(
+                                            each ->
+                                                    message.addDirectories(
+                                                            NodeReportMessages.directory(each)));
+                            machine.traffic()
+                                    .forEach(
+                                            each ->
+                                                    message.addTraffic(
+                                                            NodeReportMessages.traffic(each)));
+                        });
+        return message.build();
+    }
+
+    static SearchTopicsResponse topics(TopicSearch.Result result) {
+        var response =
+                SearchTopicsResponse.newBuilder()
+                        .setMatches(result.matches())
+                        .setTotalTopics(result.totalTopics())
+                        .setTotalPartitions(result.totalPartitions())
+                        .setTotalBytes(result.totalBytes());
+        for (var kind : TopicSearch.Filter.values()) {
+            response.putCountsByFilter(
+                    response.getCountsByFilterCount(),
+                    result.countsByFilter().getOrDefault(kind, 0));
+        }
+        for (var row : result.rows()) {
+            var message =
+                    TopicRow.newBuilder()
+                            .setName(row.name())
+                            .setPartitions(row.partitions())
+                            .setReplicationFactor(row.replicationFactor())
+                            .setOfflinePartitions(row.leaderless())
+                            .setUnderReplicatedPartitions(row.notInSync())
+                            .setBytesPerSecond(row.bytesPerSecond())
+                            .setGroups(row.groups());
+            row.sizeBytes().ifPresent(message::setSizeBytes);
+            row.lastWriteMs().ifPresent(message::setLastWriteMs);
+            response.addTopics(message);
+        }
+        return response.build();
+    }
+
+    static SearchGroupsResponse groups(GroupSearch.Result result) {
+        var response = SearchGroupsResponse.newBuilder().setMatches(result.matches());
+        for (var kind : GroupSearch.Filter.values()) {
+            response.putCountsByFilter(
+                    response.getCountsByFilterCount(),
+                    result.countsByFilter().getOrDefault(kind, 0));
+        }
+        result.rows().forEach(row -> response.addGroups(group(row)));
+        return response.build();
+    }
+
+    private static GroupRow group(GroupSearch.Row row) {
+        var lag = row.lag();
+        var message =
+                GroupRow.newBuilder()
+                        .setGroup(lag.summary().group())
+                        .setState(GroupDescriptionMessages.state(lag.summary().state()))
+                        .setMembers(lag.summary().members())
+                        .addAllTopics(row.topics())
+                        .setLag(lag.lag())
+                        .setUnknownLagPartitions(lag.unknownLagPartitions())
+                        .setLagMs(lag.lagMs())
+                        .setFallingBehind(row.trend().isFallingBehind());
+        lag.lastCommitMs().ifPresent(message::setLastCommitMs);
+        row.trend().samples().forEach(sample -> message.addTrend(sample.lag()));
+        return message.build();
+    }
+
+    /// @param image names the topics
+    static DescribeGroupProgressResponse progress(GroupSearch.Row row, ClusterImage image) {
+        var response = DescribeGroupProgressResponse.newBuilder().setGroup(group(row));
+        for (var partition : row.lag().partitions()) {
+            var topic = image.topics().topic(partition.id().topicId()).map(TopicImage::name);
+            if (topic.isEmpty()) {
+                continue;
+            }
+            var message =
+                    PartitionProgress.newBuilder()
+                            .setTopic(topic.get())
+                            .setPartition(partition.id().partition())
+                            .setOwner(partition.owner())
+                            .setLagMs(partition.lagMs());
+            partition.committed().ifPresent(message::setCommittedOffset);
+            partition.lag().ifPresent(message::setLag);
+            response.addPartitions(message);
+        }
+        LagTrend.Sample previous = null;
+        for (var sample : row.trend().samples()) {
+            response.addSamples(sample(sample, previous == null ? sample : previous));
+            previous = sample;
+        }
+        return response.build();
+    }
+
+    private static ProgressSample sample(LagTrend.Sample sample, LagTrend.Sample previous) {
+        long ms = Math.max(1, sample.atMs() - previous.atMs());
+        return ProgressSample.newBuilder()
+                .setAtMs(sample.atMs())
+                .setLag(sample.lag())
+                .setLagMs(sample.lagMs())
+                .setConsumedPerSecond(
+                        perSecond(sample.committedOffsetSum(), previous.committedOffsetSum(), ms))
+                .setProducedPerSecond(perSecond(sample.endOffsetSum(), previous.endOffsetSum(), ms))
+                .build();
+    }
+
+    /// A reset goes back, and is no pace.
+    private static long perSecond(long now, long previous, long ms) {
+        return Math.max(0, now - previous) * 1_000 / ms;
+    }
+
+    static ListChangesResponse changes(ClusterStatusService.ChangePage changes) {
+        var response = ListChangesResponse.newBuilder().setEarliestOffset(changes.earliestOffset());
+        for (var change : changes.changes()) {
+            var message =
+                    HistoryEntry.newBuilder()
+                            .setMetadataOffset(change.offset())
+                            .setTimeMs(change.timeMs())
+                            .setText(change.description().text())
+                            .setDetail(change.description().detail())
+                            .addAllTopics(change.description().topics())
+                            .addAllNodes(change.description().nodes());
+            change.author()
+                    .ifPresent(
+                            author ->
+                                    message.setAuthor(
+                                            ChangeAuthor.newBuilder()
+                                                    .setPrincipal(author.principal())
+                                                    .setHost(author.host())
+                                                    .setProtocol(author.protocol())));
+            response.addChanges(message);
+        }
+        return response.build();
+    }
+}

@@ -1,0 +1,434 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.ParsedRequestLimits;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.kafka.KafkaFrameCodec;
+import dev.weir.mailbox.SerialExecutor;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
+
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/// A request that came whole, until it is answered.
+final class InFlightRequest implements KafkaCall {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InFlightRequest.class);
+
+    private static final String INTERNAL_ERROR_CAUSE = "internal_error";
+
+    /// Key, version and number of a request.
+    static final int MIN_HEADER_BYTES = 8;
+
+    /// The connection.
+    interface Host {
+
+        RequestContext caller();
+
+        KafkaListenerContext context();
+
+        /// What takes long, in the order of the requests.
+        SerialExecutor orderedExecutor();
+
+        ChannelHandlerContext handlerContext();
+
+        /// Runs it on the event loop.
+        void execute(Runnable task);
+
+        /// On the event loop only.
+        <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory);
+
+        /// On the event loop only.
+        boolean isEnded();
+
+        /// On the event loop only.
+        void onResponse(InFlightRequest call, EncodedResponse response);
+
+        /// On the event loop only.
+        ///
+        /// @param cause as the metric has it
+        void disconnect(String cause, String reason);
+
+        /// Closes the connection at once and drops unsent responses. Thread-safe.
+        void closeSlowConsumer();
+    }
+
+    /// @param parts bytes to send; none if there is nothing to say
+    /// @param onSent run when they have left, or never will
+    record EncodedResponse(List<ByteBuf> parts, Runnable onSent) {
+
+        private static final EncodedResponse NONE = new EncodedResponse(List.of(), () -> {});
+    }
+
+    private final Host host;
+    private final KafkaHandlerRegistry.Registration<?> registration;
+    private final RequestHeaderData header;
+    private final int sizeBytes;
+    private final RequestMemory memory;
+    private final ResponseMemoryTracker responseMemory;
+    private final @Nullable OversizedProduceTrimmer oversized;
+
+    /// `null` once the request has been parsed, so that its bytes can be collected before the
+    /// response.
+    private @Nullable BoundedRequestReader body;
+
+    private final @Nullable ApiMessage errorResponse;
+    private final AtomicBoolean isCompleted = new AtomicBoolean();
+
+    private final List<Runnable> onDisconnected = new ArrayList<>(1);
+    private final List<Runnable> onStopping = new ArrayList<>(1);
+    private boolean isStopping;
+    private ResponseQueue.@Nullable Slot slot;
+
+    private InFlightRequest(
+            Host host,
+            KafkaHandlerRegistry.Registration<?> registration,
+            RequestHeaderData header,
+            BoundedRequestReader body,
+            RequestFrame frame,
+            @Nullable ApiMessage errorResponse) {
+        this.host = host;
+        this.registration = registration;
+        this.header = header;
+        this.body = body;
+        this.sizeBytes = frame.sizeBytes();
+        this.memory = frame.memory();
+        this.responseMemory = new ResponseMemoryTracker(host, registration.api());
+        this.oversized = frame.oversized();
+        this.errorResponse = errorResponse;
+    }
+
+    /// Reads a request's header.
+    ///
+    /// @throws RuntimeException if the bytes are no request that is served
+    static InFlightRequest read(RequestFrame frame, KafkaHandlerRegistry handlers, Host host) {
+        var bytes = frame.buffer();
+        short key = bytes.getShort(0);
+        short version = bytes.getShort(2);
+        var registration =
+                handlers.find(key)
+                        .orElseThrow(
+                                () ->
+                                        new IllegalArgumentException(
+                                                "key " + key + " is not served"));
+        var api = registration.api();
+        var accessor =
+                new BoundedRequestReader(
+                        bytes, ParsedRequestLimits.maxParts(host.context().budget(key)));
+        if (!api.supportsVersion(version)) {
+            if (api != KafkaApi.API_VERSIONS) {
+                throw new IllegalArgumentException(api + " in version " + version);
+            }
+            // Of a client that is newer than this node: it is told what there is, in the oldest
+            // version, and asks again.
+            var header =
+                    new RequestHeaderData()
+                            .setRequestApiKey(key)
+                            .setRequestApiVersion((short) 0)
+                            .setCorrelationId(bytes.getInt(4));
+            return new InFlightRequest(
+                    host,
+                    registration,
+                    header,
+                    accessor,
+                    frame,
+                    new ApiVersionsHandler(handlers).buildResponse(Errors.UNSUPPORTED_VERSION));
+        }
+        var header = new RequestHeaderData(accessor, api.requestHeaderVersion(version));
+        return new InFlightRequest(host, registration, header, accessor, frame, null);
+    }
+
+    /// The size of the request on the wire.
+    int sizeBytes() {
+        return sizeBytes;
+    }
+
+    boolean isPipelined() {
+        return registration.isPipelined();
+    }
+
+    ResponseQueue.Slot slot() {
+        if (slot == null) {
+            throw new IllegalStateException("not begun");
+        }
+        return slot;
+    }
+
+    /// Begins to work on it. On the event loop.
+    void start(ResponseQueue.Slot responseSlot) {
+        slot = responseSlot;
+        host.context().metrics().kafkaRequests(registration.api().name(), 1);
+        if (errorResponse != null) {
+            respond(errorResponse);
+            return;
+        }
+        var bytes = Objects.requireNonNull(body);
+        body = null;
+        Runnable work;
+        try {
+            work = registration.read(bytes, this);
+        } catch (RuntimeException e) {
+            // Anybody can send it: no matter for the node's log.
+            disconnect("a request that cannot be read: " + e);
+            return;
+        }
+        if (!memory.tryAddObjects(bytes.objectBytes())) {
+            LOG.atWarn()
+                    .addKeyValue("client", host.caller().address())
+                    .addKeyValue("request", registration.api())
+                    .log(
+                            "Closing the connection of a Kafka client: too many requests with long"
+                                    + " lists are in progress. Request less at a time, or increase"
+                                    + " WEIR_HEAP");
+            disconnect("no memory for the parsed request");
+            return;
+        }
+        try {
+            work.run();
+        } catch (RuntimeException | Error e) {
+            LOG.atWarn()
+                    .addKeyValue("client", host.caller().address())
+                    .addKeyValue("request", registration.api())
+                    .addKeyValue("version", header.requestApiVersion())
+                    .setCause(e)
+                    .log("A request of a Kafka client cannot be handled; its connection is closed");
+            disconnect(INTERNAL_ERROR_CAUSE, "a request that cannot be handled");
+        }
+    }
+
+    @Override
+    public RequestContext caller() {
+        return host.caller();
+    }
+
+    @Override
+    public String clientId() {
+        var name = header.clientId();
+        return name == null ? "" : name;
+    }
+
+    @Override
+    public short version() {
+        return header.requestApiVersion();
+    }
+
+    @Override
+    public void respond(ApiMessage response, Runnable onSent) {
+        if (!isCompleted.compareAndSet(false, true)) {
+            onSent.run();
+            return;
+        }
+        memory.releaseAll();
+        if (!responseMemory.trySet(response, version())) {
+            onSent.run();
+            return;
+        }
+        if (oversized != null && response instanceof ProduceResponseData produce) {
+            oversized.setErrors(produce);
+        }
+        execute(
+                () -> {
+                    if (host.isEnded()) {
+                        onSent.run();
+                        return;
+                    }
+                    var api = registration.api();
+                    List<ByteBuf> parts;
+                    try {
+                        parts =
+                                KafkaFrameCodec.encodeResponse(
+                                        host.handlerContext().alloc(),
+                                        api,
+                                        version(),
+                                        header.correlationId(),
+                                        response);
+                    } catch (RuntimeException | Error e) {
+                        LOG.error("an answer to {} cannot be written", api, e);
+                        responseMemory.close();
+                        onSent.run();
+                        host.disconnect(INTERNAL_ERROR_CAUSE, "an answer that cannot be written");
+                        host.onResponse(this, EncodedResponse.NONE);
+                        return;
+                    }
+                    host.onResponse(
+                            this, new EncodedResponse(parts, responseMemory.onSerialized(onSent)));
+                },
+                onSent);
+    }
+
+    @Override
+    public void completeWithoutResponse() {
+        if (isCompleted.compareAndSet(false, true)) {
+            memory.releaseAll();
+            responseMemory.close();
+            execute(
+                    () -> {
+                        if (!host.isEnded()) {
+                            host.onResponse(this, EncodedResponse.NONE);
+                        }
+                    },
+                    () -> {});
+        }
+    }
+
+    @Override
+    public void disconnect(String reason) {
+        disconnect("request", reason);
+    }
+
+    private void disconnect(String cause, String reason) {
+        execute(() -> host.disconnect(cause, reason), () -> {});
+        completeWithoutResponse();
+    }
+
+    @Override
+    public void releaseRequestMemory() {
+        memory.releaseFrame();
+    }
+
+    @Override
+    public boolean tryReserve(long serializedBytes) {
+        return responseMemory.tryAdd(serializedBytes);
+    }
+
+    @Override
+    public FetchMemory fetchMemory() {
+        return host.context().memory().fetch();
+    }
+
+    @Override
+    public FetchMemory.Lease leaseFetchMemory() {
+        return fetchMemory().lease(host::closeSlowConsumer);
+    }
+
+    /// Releases the memory of a request that will never be started.
+    void discard() {
+        memory.releaseAll();
+    }
+
+    @Override
+    public void runInOrder(boolean isHeavy, Runnable work) {
+        if (!isHeavy && host.orderedExecutor().isIdle()) {
+            work.run();
+        } else {
+            try {
+                host.orderedExecutor().run(() -> runGuarded(work));
+            } catch (RejectedExecutionException full) {
+                // As many as may wait do: this one's thread does it then, and the client waits.
+                work.run();
+            }
+        }
+    }
+
+    @Override
+    public void runBlocking(Runnable work) {
+        var queued = memory.copy();
+        try {
+            host.context()
+                    .admin()
+                    .execute(
+                            () -> {
+                                runGuarded(work);
+                                queued.releaseAll();
+                            });
+        } catch (RejectedExecutionException full) {
+            queued.releaseAll();
+            disconnect("too many requests wait");
+        }
+    }
+
+    private void runGuarded(Runnable work) {
+        try {
+            work.run();
+        } catch (RuntimeException | Error e) {
+            LOG.error("a request of a Kafka client failed: {}", registration.api(), e);
+            disconnect(INTERNAL_ERROR_CAUSE, "a request that failed");
+        }
+    }
+
+    @Override
+    public void onDisconnected(Runnable action) {
+        execute(
+                () -> {
+                    if (host.isEnded()) {
+                        action.run();
+                    } else {
+                        onDisconnected.add(action);
+                    }
+                },
+                action);
+    }
+
+    @Override
+    public void runOnEventLoop(Runnable task) {
+        execute(task, task);
+    }
+
+    @Override
+    public EventLoop eventLoop() {
+        return host.handlerContext().channel().eventLoop();
+    }
+
+    @Override
+    public <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory) {
+        return host.connectionAttribute(type, factory);
+    }
+
+    /// The connection ends once it is answered: what only waits for more is answered now. On the
+    /// event loop.
+    void notifyStopping() {
+        isStopping = true;
+        List.copyOf(onStopping).forEach(Runnable::run);
+        onStopping.clear();
+    }
+
+    @Override
+    public void onStopping(Runnable action) {
+        execute(
+                () -> {
+                    if (isStopping || host.isEnded()) {
+                        action.run();
+                    } else {
+                        onStopping.add(action);
+                    }
+                },
+                action);
+    }
+
+    /// The connection is gone. On the event loop.
+    void notifyDisconnected() {
+        responseMemory.close();
+        if (!isPipelined()) {
+            memory.releaseAll();
+        }
+        List.copyOf(onDisconnected).forEach(Runnable::run);
+        onDisconnected.clear();
+        notifyStopping();
+    }
+
+    /// @param fallback run here if the event loop has ended
+    private void execute(Runnable task, Runnable fallback) {
+        try {
+            host.execute(task);
+        } catch (RejectedExecutionException stopped) {
+            fallback.run();
+        }
+    }
+}

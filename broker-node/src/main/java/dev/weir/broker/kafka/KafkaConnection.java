@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.SerialExecutor;
+import dev.weir.mailbox.StreamTimer;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.flush.FlushConsolidationHandler;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// One client's connection: bytes become requests, which begin in the order in which they came.
+///
+/// Requests that append begin at once, many at a time, so that their acknowledgements share
+/// flushes. Any other waits until all before it are answered, and holds up what comes behind it.
+///
+/// **Bound:** a connection is not read further while it waits for memory, for an answer that must
+/// come first, for [#MAX_IN_FLIGHT_REQUESTS] answers or those to [#MAX_IN_FLIGHT_BYTES] of
+/// requests, or for its client to read.
+///
+/// **Threading:** its event loop.
+final class KafkaConnection extends ChannelDuplexHandler
+        implements OpenStreamRegistry.Stream, InFlightRequest.Host {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+
+    private static final int MAX_IN_FLIGHT_REQUESTS = 1_024;
+
+    /// No further request is read while this many bytes of requests await their responses.
+    /// Otherwise one producer could run so far ahead of the followers that they leave the ISR.
+    private static final long MAX_IN_FLIGHT_BYTES = 8 << 20;
+
+    private static final int MAX_FLUSHES = 256;
+
+    /// How often a connection is looked at that may have been given up.
+    private static final long TIMEOUT_CHECK_INTERVAL_MS = 10_000;
+
+    private final KafkaListenerContext context;
+    private final KafkaHandlerRegistry handlers;
+    private final RequestContext caller;
+    private final OpenStreamRegistry streams;
+    private final SerialExecutor orderedExecutor;
+    private final ResponseQueue responses = new ResponseQueue();
+    private final Set<InFlightRequest> inFlight = new HashSet<>();
+
+    private final ConnectionAttributes attributes = new ConnectionAttributes();
+
+    /// What was read and not looked at yet.
+    private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
+
+    private final RequestFrameReader frames;
+    private @Nullable InFlightRequest next;
+    private long inFlightBytes;
+    private boolean isReadPaused;
+    private boolean isProcessing;
+    private boolean isStopping;
+    private boolean isOpen;
+    private final ConnectionTimeouts timeouts = new ConnectionTimeouts(StreamTimer.nowMs());
+    private @Nullable ChannelHandlerContext handlerContext;
+
+    KafkaConnection(
+            KafkaListenerContext context,
+            KafkaHandlerRegistry handlers,
+            OpenStreamRegistry streams,
+            SocketAddress address) {
+        this.context = context;
+        this.handlers = handlers;
+        this.streams = streams;
+        this.caller =
+                new RequestContext(
+                        Principal.ANONYMOUS,
+                        "kafka",
+                        address,
+                        RequestContext.NO_DEADLINE,
+                        context.isInternal());
+        this.orderedExecutor = new SerialExecutor(context.workers());
+        this.frames = new RequestFrameReader(context, this, this::processInbound);
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        handlerContext = ctx;
+        ctx.pipeline()
+                .addBefore(ctx.name(), null, new FlushConsolidationHandler(MAX_FLUSHES, true));
+        isOpen = true;
+        streams.add(this);
+        context.metrics().kafkaConnections(1);
+        boolean isOverLimit = context.addConnections(1) > context.maxConnections();
+        if (isOverLimit) {
+            context.metrics().connectionRejected();
+        }
+        isStopping = isOverLimit || context.state().rejection().isPresent();
+        if (isStopping) {
+            var _ = ctx.close();
+        } else {
+            scheduleTimeoutCheck(ctx);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        onClosed();
+        ctx.fireChannelInactive();
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        onClosed();
+    }
+
+    private void onClosed() {
+        if (!isOpen) {
+            return;
+        }
+        isOpen = false;
+        isStopping = true;
+        streams.remove(this);
+        context.addConnections(-1);
+        context.metrics().kafkaConnections(-1);
+        inbound.forEach(ByteBuf::release);
+        inbound.clear();
+        frames.close();
+        if (next != null) {
+            next.discard();
+            next = null;
+        }
+        responses.discardAll();
+        attributes.closeAll();
+        Set.copyOf(inFlight).forEach(InFlightRequest::notifyDisconnected);
+        inFlight.clear();
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        timeouts.recordActivity(StreamTimer.nowMs());
+        var bytes = (ByteBuf) message;
+        if (isStopping) {
+            bytes.release();
+            return;
+        }
+        inbound.add(bytes);
+        processInbound();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        processInbound();
+    }
+
+    /// Looks at what has come, as far as that may be begun. What is answered at once comes back
+    /// here from inside.
+    private void processInbound() {
+        if (isProcessing) {
+            return;
+        }
+        isProcessing = true;
+        while (!isStopping) {
+            startNext();
+            setReadPaused(frames.isWaiting() || next != null || isFull());
+            if (isReadPaused) {
+                break;
+            }
+            var bytes = inbound.peek();
+            if (bytes == null) {
+                break;
+            }
+            if (bytes.isReadable()) {
+                var frame = frames.read(bytes);
+                if (frame != null) {
+                    onFrame(frame);
+                }
+            } else {
+                inbound.remove().release();
+            }
+        }
+        isProcessing = false;
+        handlerContext().channel().config().setAutoRead(!isReadPaused || isStopping);
+    }
+
+    private void setReadPaused(boolean isPaused) {
+        var partial = frames.partialFrame();
+        if (isReadPaused && !isPaused && partial != null) {
+            partial.startWaiting(StreamTimer.nowMs());
+        }
+        isReadPaused = isPaused;
+    }
+
+    private boolean isFull() {
+        return responses.size() >= MAX_IN_FLIGHT_REQUESTS
+                || inFlightBytes >= MAX_IN_FLIGHT_BYTES
+                || !handlerContext().channel().isWritable();
+    }
+
+    private void onFrame(RequestFrame frame) {
+        try {
+            next = InFlightRequest.read(frame, handlers, this);
+        } catch (RuntimeException e) {
+            frame.memory().releaseAll();
+            disconnect("request", "a request that cannot be read: " + e);
+        }
+    }
+
+    private void startNext() {
+        var call = next;
+        // One answer at most waits for a client that does not read.
+        if (call == null || !handlerContext().channel().isWritable()) {
+            return;
+        }
+        boolean isAlone = responses.size() == 0;
+        boolean canPipeline =
+                call.isPipelined() && inFlight.stream().allMatch(InFlightRequest::isPipelined);
+        if (isAlone || canPipeline) {
+            next = null;
+            inFlight.add(call);
+            inFlightBytes += call.sizeBytes();
+            call.start(responses.add());
+        }
+    }
+
+    /// Ends the connection after the answers that are owed.
+    @Override
+    public void disconnect(String cause, String reason) {
+        if (!isStopping) {
+            context.metrics().kafkaClosed(cause);
+        }
+        LOG.atDebug()
+                .addKeyValue("client", caller.address())
+                .addKeyValue("cause", reason)
+                .log("Closing a connection of a Kafka client");
+        stopNow();
+    }
+
+    @Override
+    public void closeSlowConsumer() {
+        LOG.atWarn()
+                .addKeyValue("client", caller.address())
+                .log(
+                        "Closing the connection of a consumer that does not read its fetch"
+                                + " response: other consumers are waiting for the memory");
+        var _ = handlerContext().close();
+    }
+
+    @Override
+    public void stop() {
+        execute(this::stopNow);
+    }
+
+    private void stopNow() {
+        isStopping = true;
+        Set.copyOf(inFlight).forEach(InFlightRequest::notifyStopping);
+        closeIfDrained();
+    }
+
+    private void closeIfDrained() {
+        if (isStopping && responses.size() == 0) {
+            // Behind what was written.
+            handlerContext()
+                    .writeAndFlush(Unpooled.EMPTY_BUFFER)
+                    .addListener(ChannelFutureListener.CLOSE);
+        }
+    }
+
+    /// gRPC thinks that the connection is its own, and that it never began: what it has to say to
+    /// it is dropped, until the node stops.
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        if (message instanceof ByteBuf) {
+            var _ = ctx.write(message, promise);
+            return;
+        }
+        promise.trySuccess();
+        if (context.state().stage() == NodeReadiness.Stage.STOPPING) {
+            var _ = ctx.close();
+        }
+    }
+
+    /// gRPC's server stops: what is owed is answered first.
+    @Override
+    public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
+        if (responses.size() == 0 || isStopping) {
+            var _ = ctx.close(promise);
+        } else {
+            promise.trySuccess();
+            stopNow();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        if (!(cause instanceof IOException)) {
+            LOG.error("a connection of a Kafka client failed", cause);
+        }
+        var _ = ctx.close();
+    }
+
+    private void scheduleTimeoutCheck(ChannelHandlerContext ctx) {
+        var _ =
+                ctx.executor()
+                        .schedule(
+                                () -> checkTimeouts(ctx),
+                                TIMEOUT_CHECK_INTERVAL_MS,
+                                TimeUnit.MILLISECONDS);
+    }
+
+    private void checkTimeouts(ChannelHandlerContext ctx) {
+        if (!isOpen) {
+            return;
+        }
+        var partial = isReadPaused ? null : frames.partialFrame();
+        if (timeouts.isExpired(ctx.channel(), partial, responses.size(), StreamTimer.nowMs())) {
+            LOG.debug("closing the connection of {}: it is silent", caller.address());
+            context.metrics().kafkaClosed("idle");
+            var _ = ctx.close();
+        } else {
+            scheduleTimeoutCheck(ctx);
+        }
+    }
+
+    @Override
+    public RequestContext caller() {
+        return caller;
+    }
+
+    @Override
+    public KafkaListenerContext context() {
+        return context;
+    }
+
+    @Override
+    public SerialExecutor orderedExecutor() {
+        return orderedExecutor;
+    }
+
+    @Override
+    public ChannelHandlerContext handlerContext() {
+        return Objects.requireNonNull(handlerContext);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        if (handlerContext().executor().inEventLoop()) {
+            task.run();
+        } else {
+            handlerContext().executor().execute(task);
+        }
+    }
+
+    @Override
+    public boolean isEnded() {
+        return !isOpen;
+    }
+
+    @Override
+    public <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory) {
+        return attributes.getOrCreate(type, factory);
+    }
+
+    @Override
+    public void onResponse(InFlightRequest call, InFlightRequest.EncodedResponse response) {
+        if (inFlight.remove(call)) {
+            inFlightBytes -= call.sizeBytes();
+        }
+        timeouts.recordActivity(StreamTimer.nowMs());
+        responses.complete(handlerContext(), call.slot(), response.parts(), response.onSent());
+        if (isStopping) {
+            closeIfDrained();
+        } else {
+            processInbound();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.limits.ResponseMemory;
+import dev.weir.kafka.KafkaApi;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Counts the response to one request in the listener's [ResponseMemory], and closes the connection
+/// if it does not fit: Kafka's protocol has no error code for that. Produce responses are counted
+/// with their requests and Fetch responses by their records, so both are left out.
+///
+/// **Threading:** thread-safe.
+final class ResponseMemoryTracker {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseMemoryTracker.class);
+
+    private final InFlightRequest.Host host;
+    private final KafkaApi api;
+    private final ResponseMemory.@Nullable Lease lease;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+    private volatile boolean isRejected;
+
+    ResponseMemoryTracker(InFlightRequest.Host host, KafkaApi api) {
+        this.host = host;
+        this.api = api;
+        boolean isCounted = api != KafkaApi.PRODUCE && api != KafkaApi.FETCH;
+        this.lease = isCounted ? host.context().memory().responses().lease() : null;
+    }
+
+    /// Counts a part of the response by its serialized size, and returns whether it fits.
+    boolean tryAdd(long bytes) {
+        return lease == null || (bytes == 0 ? !isRejected : closeUnless(lease.tryAdd(bytes)));
+    }
+
+    /// Counts the complete response, and returns whether it fits.
+    boolean trySet(ApiMessage response, short version) {
+        return lease == null || closeUnless(lease.trySet(size(response, version)));
+    }
+
+    private static long size(ApiMessage response, short version) {
+        try {
+            return SerializedSize.of(response, version);
+        } catch (RuntimeException _) {
+            // Serializing fails in the same way, and reports it.
+            return 0;
+        }
+    }
+
+    private boolean closeUnless(boolean fits) {
+        if (!fits && !isClosed.get()) {
+            isRejected = true;
+            closeConnection(
+                    "The response does not fit into memory. Request less at a time, or increase"
+                            + " WEIR_HEAP");
+        }
+        return fits;
+    }
+
+    /// Reports that the response has been serialized.
+    ///
+    /// @return the action to run once it has been sent or dropped; it includes `afterwards`
+    Runnable onSerialized(Runnable onSent) {
+        if (lease == null) {
+            return onSent;
+        }
+        lease.onSerialized(
+                () ->
+                        closeConnection(
+                                "The client does not read its response, and other clients need the"
+                                        + " memory"));
+        return () -> {
+            close();
+            onSent.run();
+        };
+    }
+
+    private void closeConnection(String reason) {
+        if (isClosed.compareAndSet(false, true)) {
+            LOG.atWarn()
+                    .addKeyValue("client", host.caller().address())
+                    .addKeyValue("request", api)
+                    .addKeyValue("cause", reason)
+                    .log("Closing the connection of a Kafka client");
+            var _ = host.handlerContext().close();
+        }
+    }
+
+    /// Releases the memory. Nothing fits afterwards.
+    void close() {
+        if (lease != null) {
+            isClosed.set(true);
+            lease.close();
+        }
+    }
+}

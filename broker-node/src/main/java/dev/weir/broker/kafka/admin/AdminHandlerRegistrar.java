@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.ReplicaDiskUsageService;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.kafka.KafkaApi;
+
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/// Serves what administrators ask.
+///
+/// @param adminServices changes the cluster
+/// @param access what callers may do
+/// @param node the cluster as the clients are to see it
+/// @param usages what this node's replicas take
+/// @param quorum reports the replication of the metadata log
+/// @param directories of this node, in the order in which it registers them
+public record AdminHandlerRegistrar(
+        AdminServices adminServices,
+        AccessControl access,
+        KafkaClusterView node,
+        ReplicaDiskUsageService usages,
+        QuorumReplicationService quorum,
+        List<Path> directories) {
+
+    public void register(KafkaHandlerRegistry handlers) {
+        registerTopicHandlers(handlers);
+        registerConfigHandlers(handlers);
+        registerClusterHandlers(handlers);
+        registerUnsupportedHandlers(handlers);
+    }
+
+    private void registerTopicHandlers(KafkaHandlerRegistry handlers) {
+        handlers.register(
+                        KafkaApi.CREATE_TOPICS,
+                        CreateTopicsRequestData::new,
+                        new CreateTopicsHandler(adminServices))
+                .register(
+                        KafkaApi.DELETE_TOPICS,
+                        DeleteTopicsRequestData::new,
+                        new DeleteTopicsHandler(adminServices.topics()))
+                .register(
+                        KafkaApi.CREATE_PARTITIONS,
+                        CreatePartitionsRequestData::new,
+                        new CreatePartitionsHandler(adminServices.topics(), node))
+                .register(
+                        KafkaApi.DESCRIBE_TOPIC_PARTITIONS,
+                        DescribeTopicPartitionsRequestData::new,
+                        new DescribeTopicPartitionsHandler(node, access));
+    }
+
+    private void registerConfigHandlers(KafkaHandlerRegistry handlers) {
+        var alterer = new KafkaConfigAlterer(adminServices.configs(), node);
+        handlers.register(
+                        KafkaApi.DESCRIBE_CONFIGS,
+                        DescribeConfigsRequestData::new,
+                        new DescribeConfigsHandler(adminServices.configs(), node))
+                .register(
+                        KafkaApi.INCREMENTAL_ALTER_CONFIGS,
+                        IncrementalAlterConfigsRequestData::new,
+                        new IncrementalAlterConfigsHandler(alterer))
+                .register(
+                        KafkaApi.LIST_CONFIG_RESOURCES,
+                        ListConfigResourcesRequestData::new,
+                        new ListConfigResourcesHandler(node, access))
+                .register(
+                        KafkaApi.ALTER_CONFIGS,
+                        AlterConfigsRequestData::new,
+                        new AlterConfigsHandler(alterer));
+    }
+
+    private void registerClusterHandlers(KafkaHandlerRegistry handlers) {
+        handlers.register(
+                        KafkaApi.DESCRIBE_CLUSTER,
+                        DescribeClusterRequestData::new,
+                        new DescribeClusterHandler(node, access))
+                .register(
+                        KafkaApi.DESCRIBE_QUORUM,
+                        DescribeQuorumRequestData::new,
+                        new DescribeQuorumHandler(quorum))
+                .register(
+                        KafkaApi.UNREGISTER_BROKER,
+                        UnregisterBrokerRequestData::new,
+                        this::unregister)
+                .register(
+                        KafkaApi.ELECT_LEADERS,
+                        ElectLeadersRequestData::new,
+                        new ElectLeadersHandler(adminServices.cluster(), node, access))
+                .register(
+                        KafkaApi.DELETE_RECORDS,
+                        DeleteRecordsRequestData::new,
+                        new DeleteRecordsHandler(adminServices.records()))
+                .register(
+                        KafkaApi.DESCRIBE_LOG_DIRS,
+                        DescribeLogDirsRequestData::new,
+                        new DescribeLogDirsHandler(usages, directories));
+    }
+
+    private void unregister(UnregisterBrokerRequestData request, KafkaCall call) {
+        new AdminBatch<UnregisterBrokerRequestData, UnregisterBrokerResponseData>(
+                        requested ->
+                                adminServices
+                                        .cluster()
+                                        .removeBroker(requested.brokerId(), call.caller())
+                                        .thenApply(
+                                                _ ->
+                                                        new UnregisterBrokerResponseData()
+                                                                .setErrorMessage(null)),
+                        (_, error) ->
+                                new UnregisterBrokerResponseData()
+                                        .setErrorCode(
+                                                error.error() == Errors.INVALID_REQUEST
+                                                                && request.brokerId() < 1
+                                                        ? Errors.BROKER_ID_NOT_REGISTERED.code()
+                                                        : error.code())
+                                        .setErrorMessage(error.message()))
+                .executeAndRespond(call, List.of(request), List::getFirst);
+    }
+
+    private void registerUnsupportedHandlers(KafkaHandlerRegistry handlers) {
+        handlers.register(
+                        KafkaApi.LIST_PARTITION_REASSIGNMENTS,
+                        ListPartitionReassignmentsRequestData::new,
+                        UnsupportedFeatureHandlers::listReassignments)
+                .register(
+                        KafkaApi.ALTER_PARTITION_REASSIGNMENTS,
+                        AlterPartitionReassignmentsRequestData::new,
+                        (request, call) ->
+                                UnsupportedFeatureHandlers.alterReassignments(
+                                        request, call, node.image()))
+                .register(
+                        KafkaApi.LIST_TRANSACTIONS,
+                        ListTransactionsRequestData::new,
+                        UnsupportedFeatureHandlers::handleTransactions)
+                .register(
+                        KafkaApi.DESCRIBE_TRANSACTIONS,
+                        DescribeTransactionsRequestData::new,
+                        UnsupportedFeatureHandlers::handleTransactions)
+                .register(
+                        KafkaApi.DESCRIBE_CLIENT_QUOTAS,
+                        DescribeClientQuotasRequestData::new,
+                        UnsupportedFeatureHandlers::handleQuotas)
+                .register(
+                        KafkaApi.ALTER_CLIENT_QUOTAS,
+                        AlterClientQuotasRequestData::new,
+                        UnsupportedFeatureHandlers::handleQuotas)
+                .register(
+                        KafkaApi.DESCRIBE_ACLS,
+                        DescribeAclsRequestData::new,
+                        UnsupportedFeatureHandlers::describeAcls);
+    }
+}

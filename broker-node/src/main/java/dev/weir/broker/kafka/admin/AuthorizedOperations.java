@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Authorizer.Resource;
+import dev.weir.broker.security.RequestContext;
+
+import java.util.List;
+
+/// What a caller may do, as the bits by which Kafka's clients are told. Stateless.
+public final class AuthorizedOperations {
+
+    private static final int READ = 3;
+    private static final int WRITE = 4;
+    private static final int CREATE = 5;
+    private static final int DELETE = 6;
+    private static final int ALTER = 7;
+    private static final int DESCRIBE = 8;
+    private static final int CLUSTER_ACTION = 9;
+    private static final int DESCRIBE_CONFIGS = 10;
+    private static final int ALTER_CONFIGS = 11;
+    private static final int IDEMPOTENT_WRITE = 12;
+
+    private AuthorizedOperations() {}
+
+    /// Returns the bit set of the operations that the caller may perform on the cluster (KIP-430).
+    public static int ofCluster(AccessControl access, RequestContext caller) {
+        return bits(
+                access,
+                caller,
+                new Resource.Cluster(),
+                List.of(Operation.CREATE, Operation.ALTER, Operation.DESCRIBE, Operation.WRITE));
+    }
+
+    /// Returns the bit set of the operations that the caller may perform on a topic (KIP-430).
+    public static int ofTopic(AccessControl access, RequestContext caller, String topic) {
+        return bits(access, caller, new Resource.Topic(topic), List.of(Operation.values()));
+    }
+
+    /// Returns the operations that the caller may perform on a group (KIP-430).
+    public static int ofGroup(AccessControl access, RequestContext caller, String group) {
+        return bits(
+                        access,
+                        caller,
+                        new Resource.Group(group),
+                        List.of(
+                                Operation.READ,
+                                Operation.DELETE,
+                                Operation.ALTER,
+                                Operation.DESCRIBE))
+                & ~(1 << ALTER);
+    }
+
+    private static int bits(
+            AccessControl access,
+            RequestContext caller,
+            Resource resource,
+            List<Operation> possible) {
+        int bits = 0;
+        for (var operation : possible) {
+            if (access.allows(caller, operation, resource)) {
+                bits |= bits(operation, resource instanceof Resource.Cluster);
+            }
+        }
+        return bits;
+    }
+
+    private static int bits(Operation operation, boolean isCluster) {
+        return switch (operation) {
+            case READ -> 1 << READ;
+            case WRITE -> 1 << (isCluster ? IDEMPOTENT_WRITE : WRITE);
+            case CREATE -> 1 << CREATE;
+            case DELETE -> 1 << DELETE;
+            case ALTER -> 1 << ALTER | 1 << ALTER_CONFIGS | (isCluster ? 1 << CLUSTER_ACTION : 0);
+            case DESCRIBE -> 1 << DESCRIBE | 1 << DESCRIBE_CONFIGS;
+        };
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.InternalErrors;
+import dev.weir.broker.kafka.KafkaErrors;
+
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+
+/// Why a part of a request was not carried out.
+///
+/// @param message cause and cure, for people
+record KafkaAdminError(Errors error, String message) {
+
+    /// What made a room throw, or its answer fail.
+    static KafkaAdminError of(Throwable failure) {
+        var cause = failure;
+        while (cause instanceof CompletionException && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        if (cause instanceof ApiException rejection) {
+            return of(rejection.error());
+        }
+        if (cause instanceof RejectedExecutionException) {
+            return new KafkaAdminError(Errors.REQUEST_TIMED_OUT, "too many calls at once; repeat");
+        }
+        return of(InternalErrors.logAndConvert("an administrator's request", cause));
+    }
+
+    /// Translates a service error for an admin API. Overload, which includes a deadline that passed
+    /// in the controller's queue, is `REQUEST_TIMED_OUT`: clients report the retriable code of the
+    /// produce path, `KAFKA_STORAGE_ERROR`, as a disk failure.
+    static KafkaAdminError of(ApiError error) {
+        var code =
+                error.reason() == ErrorReason.NODE_OVERLOADED
+                        ? Errors.REQUEST_TIMED_OUT
+                        : KafkaErrors.of(error.reason());
+        return new KafkaAdminError(code, error.message());
+    }
+
+    /// A request that asks for what cannot be.
+    static KafkaAdminError invalid(String message) {
+        return new KafkaAdminError(Errors.INVALID_REQUEST, message);
+    }
+
+    short code() {
+        return error.code();
+    }
+
+    /// Returns this error for a request that only looks topics up, for which an invalid name is
+    /// simply unknown.
+    KafkaAdminError asLookup() {
+        return error == Errors.INVALID_TOPIC_EXCEPTION
+                ? new KafkaAdminError(Errors.UNKNOWN_TOPIC_OR_PARTITION, message)
+                : this;
+    }
+}

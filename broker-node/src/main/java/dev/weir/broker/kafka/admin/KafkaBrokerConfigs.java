@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.metadata.config.ConfigKeys;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Settings of brokers under the names that Kafka's programs know. Stateless.
+final class KafkaBrokerConfigs {
+
+    /// A setting.
+    ///
+    /// @param name Kafka's
+    /// @param type Kafka's
+    /// @param key Weir's; empty if the value is always the same
+    /// @param fixedValue the value that is always the same, or of a key that is not set
+    record Mapping(String name, KafkaConfigType type, String key, String fixedValue) {
+
+        /// Whether it can be changed while nodes run.
+        boolean isDynamic() {
+            return ConfigKeys.key(key).isPresent();
+        }
+    }
+
+    private static final List<Mapping> ALL =
+            List.of(
+                    of("node.id", KafkaConfigType.INT, "node.id"),
+                    of("broker.id", KafkaConfigType.INT, "node.id"),
+                    of("broker.rack", KafkaConfigType.STRING, "broker.rack"),
+                    of("listeners", KafkaConfigType.LIST, "listen.address"),
+                    of("advertised.listeners", KafkaConfigType.LIST, "advertised.address"),
+                    of("log.dir", KafkaConfigType.STRING, "data.dir"),
+                    of("log.dirs", KafkaConfigType.LIST, "data.dir"),
+                    of("max.connections", KafkaConfigType.INT, "max.connections"),
+                    of(
+                            "auto.create.topics.enable",
+                            KafkaConfigType.BOOLEAN,
+                            "auto.create.topics.enable"),
+                    fixed("delete.topic.enable", KafkaConfigType.BOOLEAN, "true"),
+                    of("num.partitions", KafkaConfigType.INT, "num.partitions"),
+                    of(
+                            "default.replication.factor",
+                            KafkaConfigType.INT,
+                            "default.replication.factor"),
+                    fixed("unclean.leader.election.enable", KafkaConfigType.BOOLEAN, "false"),
+                    fixed("compression.type", KafkaConfigType.STRING, "producer"),
+                    fixed("process.roles", KafkaConfigType.LIST, "broker,controller"),
+                    fixed("authorizer.class.name", KafkaConfigType.STRING, ""),
+                    of(
+                            "log.message.timestamp.type",
+                            KafkaConfigType.STRING,
+                            "message.timestamp.type"),
+                    fixed("log.cleaner.enable", KafkaConfigType.BOOLEAN, "true"),
+                    of("min.insync.replicas", KafkaConfigType.INT, "min.insync.replicas"),
+                    of(
+                            "broker.heartbeat.interval.ms",
+                            KafkaConfigType.INT,
+                            "broker.heartbeat.interval.ms"),
+                    of(
+                            "broker.session.timeout.ms",
+                            KafkaConfigType.INT,
+                            "broker.session.timeout.ms"),
+                    of("message.max.bytes", KafkaConfigType.INT, "max.message.bytes"),
+                    of("replica.lag.time.max.ms", KafkaConfigType.LONG, "replica.lag.time.max.ms"),
+                    of("log.retention.ms", KafkaConfigType.LONG, "retention.ms"),
+                    of("log.retention.bytes", KafkaConfigType.LONG, "retention.bytes"),
+                    of(
+                            "log.retention.check.interval.ms",
+                            KafkaConfigType.LONG,
+                            "log.retention.check.interval.ms"),
+                    of("log.segment.bytes", KafkaConfigType.INT, "segment.bytes"),
+                    of("log.roll.ms", KafkaConfigType.LONG, "segment.ms"),
+                    of("log.cleanup.policy", KafkaConfigType.LIST, "cleanup.policy"),
+                    of("log.index.interval.bytes", KafkaConfigType.INT, "index.interval.bytes"),
+                    of(
+                            "log.cleaner.delete.retention.ms",
+                            KafkaConfigType.LONG,
+                            "delete.retention.ms"),
+                    of(
+                            "log.cleaner.min.compaction.lag.ms",
+                            KafkaConfigType.LONG,
+                            "min.compaction.lag.ms"),
+                    of(
+                            "log.cleaner.max.compaction.lag.ms",
+                            KafkaConfigType.LONG,
+                            "max.compaction.lag.ms"),
+                    of(
+                            "log.message.timestamp.before.max.ms",
+                            KafkaConfigType.LONG,
+                            "message.timestamp.before.max.ms"),
+                    of(
+                            "log.message.timestamp.after.max.ms",
+                            KafkaConfigType.LONG,
+                            "message.timestamp.after.max.ms"));
+
+    private KafkaBrokerConfigs() {}
+
+    static List<Mapping> all() {
+        return ALL;
+    }
+
+    /// The setting that Kafka calls so.
+    static Optional<Mapping> find(String name) {
+        return ALL.stream().filter(each -> each.name().equals(name)).findFirst();
+    }
+
+    /// What Kafka calls a topic's key where it is set for brokers.
+    static String ofTopicKey(String key) {
+        return ALL.stream()
+                .filter(each -> each.isDynamic() && each.key().equals(key))
+                .map(Mapping::name)
+                .findFirst()
+                .orElse(key);
+    }
+
+    private static Mapping of(String name, KafkaConfigType type, String key) {
+        return new Mapping(name, type, key, "");
+    }
+
+    private static Mapping fixed(String name, KafkaConfigType type, String value) {
+        return new Mapping(name, type, "", value);
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.broker.admin.ConfigAdminService;
+import dev.weir.broker.admin.ConfigAdminService.Scope;
+import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.config.GroupConfigKeys;
+
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/// Changes configurations that are named as Kafka names them.
+///
+/// @param configs carries it out
+/// @param node the cluster as the clients are to see it
+record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
+
+    /// What is to be done with a key.
+    enum Operation {
+        SET,
+        DELETE,
+        APPEND,
+        SUBTRACT;
+
+        static Operation of(byte id) {
+            if (id < 0 || id >= values().length) {
+                throw new ApiException(ApiError.badField("operation", "must be 0 to 3, not " + id));
+            }
+            return values()[id];
+        }
+    }
+
+    /// One change.
+    record Change(String name, Operation operation, @Nullable String value) {}
+
+    /// Changes some keys.
+    CompletionStage<?> alter(
+            KafkaConfigResource target,
+            List<Change> changes,
+            boolean validateOnly,
+            RequestContext caller) {
+        var scope = scope(target);
+        requireDistinctKeys(changes);
+        var current = currentValues(scope, changes, caller);
+        var values = new TreeMap<String, Optional<String>>();
+        for (var change : changes) {
+            if (change.operation() == Operation.DELETE && cannotBeSet(target, change.name())) {
+                // As in Kafka, deleting a value that does not exist succeeds.
+                continue;
+            }
+            var key = key(target, change.name());
+            values.put(key, value(key, change, current));
+        }
+        return submit(target, scope, values, validateOnly, caller);
+    }
+
+    /// Sets these keys, and takes back all others.
+    CompletionStage<?> replace(
+            KafkaConfigResource target,
+            List<Change> changes,
+            boolean validateOnly,
+            RequestContext caller) {
+        var scope = scope(target);
+        requireDistinctKeys(changes);
+        var ownSource =
+                switch (scope) {
+                    case Scope.Topic _ -> Source.TOPIC;
+                    case Scope.Group _ -> Source.GROUP;
+                    case Scope.Broker _ -> Source.BROKER;
+                    case Scope.Cluster _ -> Source.CLUSTER;
+                };
+        var values = new TreeMap<String, Optional<String>>();
+        configs.describe(scope, caller).values().stream()
+                .filter(value -> value.source() == ownSource)
+                .forEach(value -> values.put(value.name(), Optional.empty()));
+        for (var change : changes) {
+            var key = key(target, change.name());
+            values.put(key, Optional.of(required(key, change)));
+        }
+        return submit(target, scope, values, validateOnly, caller);
+    }
+
+    /// Kafka reports an invalid value for a broker as an invalid request.
+    private CompletionStage<?> submit(
+            KafkaConfigResource target,
+            Scope scope,
+            SortedMap<String, Optional<String>> values,
+            boolean validateOnly,
+            RequestContext caller) {
+        if (target.type() != KafkaConfigResource.BROKER) {
+            return configs.alter(scope, values, validateOnly, caller);
+        }
+        if (Optional.of("0").equals(values.get(ConfigKeys.RETENTION_MS.name()))) {
+            throw new ApiException(
+                    ApiError.badField("log.retention.ms", "must be -1 or at least 1"));
+        }
+        return configs.alter(scope, values, validateOnly, caller)
+                .exceptionallyCompose(
+                        failure -> {
+                            var error = KafkaAdminError.of(failure);
+                            return CompletableFuture.failedStage(
+                                    error.error() == Errors.INVALID_CONFIG
+                                            ? new ApiException(
+                                                    ApiError.of(
+                                                            ErrorReason.INVALID_REQUEST,
+                                                            error.message()))
+                                            : failure);
+                        });
+    }
+
+    private Scope scope(KafkaConfigResource target) {
+        if (target.type() == KafkaConfigResource.TOPIC && target.name().isEmpty()) {
+            throw new ApiException(ApiError.badField("resource name", "must name a topic"));
+        }
+        return target.scope(node);
+    }
+
+    private static void requireDistinctKeys(List<Change> changes) {
+        var names = new HashSet<String>();
+        for (var change : changes) {
+            if (!names.add(change.name())) {
+                throw new ApiException(
+                        ApiError.badField("configs", "must not contain a key more than once"));
+            }
+        }
+    }
+
+    /// Whether the key is unknown or read-only, so that the resource has no value to delete.
+    private static boolean cannotBeSet(KafkaConfigResource target, String name) {
+        return switch (target.type()) {
+            case KafkaConfigResource.TOPIC -> ConfigKeys.key(name).isEmpty();
+            case KafkaConfigResource.BROKER ->
+                    isReadOnly(name) || ConfigKeys.key(key(target, name)).isEmpty();
+            case KafkaConfigResource.GROUP -> GroupConfigKeys.key(name).isEmpty();
+            default -> false;
+        };
+    }
+
+    private static boolean isReadOnly(String brokerKey) {
+        return DerivedBrokerConfigs.contains(brokerKey)
+                || KafkaBrokerConfigs.find(brokerKey)
+                        .filter(mapping -> !mapping.isDynamic())
+                        .isPresent();
+    }
+
+    /// Lists are changed by what they are now.
+    private List<EffectiveConfigValue> currentValues(
+            Scope scope, List<Change> changes, RequestContext caller) {
+        boolean isNeeded =
+                changes.stream()
+                        .map(Change::operation)
+                        .anyMatch(o -> o == Operation.APPEND || o == Operation.SUBTRACT);
+        return isNeeded ? configs.describe(scope, caller).values() : List.of();
+    }
+
+    /// Weir's name of the key.
+    private static String key(KafkaConfigResource target, String name) {
+        if (target.type() != KafkaConfigResource.BROKER) {
+            return name;
+        }
+        if (isReadOnly(name)) {
+            throw new ApiException(
+                    ApiError.badField(name, "cannot be changed while the node runs"));
+        }
+        return KafkaBrokerConfigs.find(name).map(KafkaBrokerConfigs.Mapping::key).orElse(name);
+    }
+
+    private static Optional<String> value(
+            String key, Change change, List<EffectiveConfigValue> current) {
+        return switch (change.operation()) {
+            case DELETE -> Optional.empty();
+            case SET -> Optional.of(required(key, change));
+            case APPEND, SUBTRACT -> {
+                if (!KafkaConfigType.isList(key)) {
+                    throw new ApiException(
+                            ApiError.of(
+                                    ErrorReason.INVALID_CONFIG,
+                                    change.name() + " is no list: set it instead"));
+                }
+                var elements = new LinkedHashSet<String>();
+                current.stream()
+                        .filter(value -> value.name().equals(key))
+                        .flatMap(value -> KafkaConfigType.elements(value.value()).stream())
+                        .forEach(elements::add);
+                var operands = KafkaConfigType.elements(required(key, change));
+                if (change.operation() == Operation.APPEND) {
+                    elements.addAll(operands);
+                } else {
+                    operands.forEach(elements::remove);
+                }
+                yield Optional.of(String.join(",", elements));
+            }
+        };
+    }
+
+    private static String required(String key, Change change) {
+        var value = change.value();
+        if (value == null) {
+            throw new ApiException(
+                    ApiError.of(ErrorReason.INVALID_REQUEST, change.name() + " has no value"));
+        }
+        return KafkaConfigType.canonical(key, value);
+    }
+}

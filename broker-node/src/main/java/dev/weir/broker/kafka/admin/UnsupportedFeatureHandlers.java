@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.metadata.image.ClusterImage;
+
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData.ReassignablePartitionResponse;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData.ReassignableTopicResponse;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
+import java.util.Set;
+
+/// Answers about what Weir does not have. Programs ask in passing, and go on when they hear that
+/// there is nothing. Stateless.
+final class UnsupportedFeatureHandlers {
+
+    private static final String REASSIGNMENT_MESSAGE =
+            "Weir places replicas itself and does not move them on request";
+
+    private static final Set<String> TRANSACTION_STATES =
+            Set.of(
+                    "Empty",
+                    "Ongoing",
+                    "PrepareCommit",
+                    "PrepareAbort",
+                    "CompleteCommit",
+                    "CompleteAbort",
+                    "Dead",
+                    "PrepareEpochFence");
+
+    private UnsupportedFeatureHandlers() {}
+
+    static void listReassignments(ListPartitionReassignmentsRequestData request, KafkaCall call) {
+        call.respond(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
+    }
+
+    /// Refuses to move replicas; what is to be stopped does not run.
+    static void alterReassignments(
+            AlterPartitionReassignmentsRequestData request, KafkaCall call, ClusterImage image) {
+        var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
+        for (var topic : request.topics()) {
+            response.setAllowReplicationFactorChange(request.allowReplicationFactorChange());
+            int count =
+                    image.topics()
+                            .topic(topic.name())
+                            .map(found -> found.partitions().size())
+                            .orElse(0);
+            var partitions =
+                    topic.partitions().stream()
+                            .map(each -> reassignmentResponse(each, count))
+                            .toList();
+            response.responses()
+                    .add(
+                            new ReassignableTopicResponse()
+                                    .setName(topic.name())
+                                    .setPartitions(partitions));
+        }
+        call.respond(response);
+    }
+
+    private static ReassignablePartitionResponse reassignmentResponse(
+            AlterPartitionReassignmentsRequestData.ReassignablePartition requested,
+            int partitionCount) {
+        var error =
+                requested.replicas() == null
+                        ? Errors.NO_REASSIGNMENT_IN_PROGRESS
+                        : Errors.INVALID_REQUEST;
+        if (requested.partitionIndex() < 0 || requested.partitionIndex() >= partitionCount) {
+            error = Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        return new ReassignablePartitionResponse()
+                .setPartitionIndex(requested.partitionIndex())
+                .setErrorCode(error.code())
+                .setErrorMessage(
+                        error == Errors.INVALID_REQUEST ? REASSIGNMENT_MESSAGE : error.message());
+    }
+
+    static void handleTransactions(ListTransactionsRequestData request, KafkaCall call) {
+        var unknown =
+                request.stateFilters().stream()
+                        .filter(state -> !TRANSACTION_STATES.contains(state))
+                        .toList();
+        call.respond(new ListTransactionsResponseData().setUnknownStateFilters(unknown));
+    }
+
+    static void handleTransactions(DescribeTransactionsRequestData request, KafkaCall call) {
+        var response = new DescribeTransactionsResponseData();
+        for (var id : request.transactionalIds()) {
+            var error = id.isEmpty() ? Errors.INVALID_REQUEST : Errors.TRANSACTIONAL_ID_NOT_FOUND;
+            response.transactionStates()
+                    .add(new TransactionState().setTransactionalId(id).setErrorCode(error.code()));
+        }
+        call.respond(response);
+    }
+
+    static void handleQuotas(DescribeClientQuotasRequestData request, KafkaCall call) {
+        call.respond(
+                new DescribeClientQuotasResponseData().setErrorMessage(null).setEntries(List.of()));
+    }
+
+    static void handleQuotas(AlterClientQuotasRequestData request, KafkaCall call) {
+        call.respond(
+                new AlterClientQuotasResponseData()
+                        .setEntries(
+                                request.entries().stream()
+                                        .map(
+                                                entry ->
+                                                        new AlterClientQuotasResponseData
+                                                                        .EntryData()
+                                                                .setEntity(entity(entry))
+                                                                .setErrorCode(
+                                                                        Errors.INVALID_REQUEST
+                                                                                .code())
+                                                                .setErrorMessage(
+                                                                        "Weir has no quotas"))
+                                        .toList()));
+    }
+
+    private static List<AlterClientQuotasResponseData.EntityData> entity(
+            AlterClientQuotasRequestData.EntryData entry) {
+        return entry.entity().stream()
+                .map(
+                        part ->
+                                new AlterClientQuotasResponseData.EntityData()
+                                        .setEntityType(part.entityType())
+                                        .setEntityName(part.entityName()))
+                .toList();
+    }
+
+    static void describeAcls(DescribeAclsRequestData request, KafkaCall call) {
+        call.respond(
+                new DescribeAclsResponseData()
+                        .setErrorCode(Errors.SECURITY_DISABLED.code())
+                        .setErrorMessage(
+                                "No Authorizer is configured: everybody may do everything"));
+    }
+}

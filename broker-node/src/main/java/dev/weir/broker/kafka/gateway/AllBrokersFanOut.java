@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.gateway;
+
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.metadata.image.BrokerState;
+
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/// Every live node is asked the same.
+///
+/// @param merger adds the second answer to the first
+record AllBrokersFanOut<Q, R>(GatewayRouter nodes, BiConsumer<R, R> merger)
+        implements FanOutHandler.Strategy<Q, R> {
+
+    @Override
+    public Map<Integer, Q> split(Q request, KafkaCall call) {
+        return nodes.cluster().liveBrokers().stream()
+                .collect(Collectors.toMap(BrokerState::nodeId, _ -> request));
+    }
+
+    @Override
+    public void merge(R merged, R part) {
+        merger.accept(merged, part);
+    }
+
+    @Override
+    public boolean addErrors(R merged, Q part, boolean isSent) {
+        return false;
+    }
+}

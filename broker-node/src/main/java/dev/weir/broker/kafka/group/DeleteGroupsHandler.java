@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+
+import java.util.LinkedHashSet;
+
+/// Forgets groups without members.
+public final class DeleteGroupsHandler implements KafkaApiHandler<DeleteGroupsRequestData> {
+
+    private final LocalGroupService groups;
+
+    public DeleteGroupsHandler(LocalGroupService groups) {
+        this.groups = groups;
+    }
+
+    @Override
+    public void handle(DeleteGroupsRequestData request, KafkaCall call) {
+        var _ =
+                MultiGroupRequests.executeAll(
+                                call,
+                                new LinkedHashSet<>(request.groupsNames()),
+                                name ->
+                                        groups.delete(name, call.caller())
+                                                .thenApply(
+                                                        _ ->
+                                                                new DeletableGroupResult()
+                                                                        .setGroupId(name)),
+                                (name, error) ->
+                                        new DeletableGroupResult()
+                                                .setGroupId(name)
+                                                .setErrorCode(error.code()))
+                        .thenAccept(
+                                results -> {
+                                    var response = new DeleteGroupsResponseData();
+                                    response.results().addAll(results);
+                                    call.respond(response);
+                                });
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
+
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/// Says which node coordinates a group.
+public final class FindCoordinatorHandler implements KafkaApiHandler<FindCoordinatorRequestData> {
+
+    private static final int FIRST_WITH_BATCHING = 4;
+    private static final byte GROUP = 0;
+    private static final byte TRANSACTION = 1;
+
+    private final GroupMembershipService groups;
+    private final KafkaClusterView node;
+
+    public FindCoordinatorHandler(GroupMembershipService groups, KafkaClusterView node) {
+        this.groups = groups;
+        this.node = node;
+    }
+
+    @Override
+    public void handle(FindCoordinatorRequestData request, KafkaCall call) {
+        boolean isSingle = call.version() < FIRST_WITH_BATCHING;
+        var keys = isSingle ? List.of(request.key()) : request.coordinatorKeys();
+        var _ =
+                MultiGroupRequests.executeAll(
+                                call,
+                                keys,
+                                key -> find(key, request.keyType(), call),
+                                this::errorResult)
+                        .thenAccept(
+                                found ->
+                                        call.respond(
+                                                isSingle
+                                                        ? singleResponse(found.getFirst())
+                                                        : batchResponse(found)));
+    }
+
+    private CompletionStage<Coordinator> find(String key, byte type, KafkaCall call) {
+        if (type != GROUP) {
+            // There are no transactions yet; this code ends a transactional producer at once.
+            return CompletableFuture.completedStage(
+                    errorResult(
+                            key,
+                            type == TRANSACTION
+                                    ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                                    : Errors.INVALID_REQUEST));
+        }
+        return groups.findCoordinator(key, call.caller())
+                .thenApply(nodeId -> coordinator(key, nodeId));
+    }
+
+    private Coordinator coordinator(String key, int nodeId) {
+        int advertisedId = node.advertisedId(nodeId);
+        return node.brokers().stream()
+                .filter(broker -> broker.id() == advertisedId)
+                .findFirst()
+                .map(
+                        broker ->
+                                new Coordinator()
+                                        .setKey(key)
+                                        .setNodeId(advertisedId)
+                                        .setHost(broker.endpoint().host())
+                                        .setPort(broker.endpoint().port()))
+                .orElseGet(() -> errorResult(key, Errors.COORDINATOR_NOT_AVAILABLE));
+    }
+
+    private Coordinator errorResult(String key, Errors cause) {
+        // To look for the coordinator anew is what the client does already.
+        var error = cause == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_NOT_AVAILABLE : cause;
+        return new Coordinator()
+                .setKey(key)
+                .setNodeId(-1)
+                .setPort(-1)
+                .setErrorCode(error.code())
+                .setErrorMessage(error.message());
+    }
+
+    private static FindCoordinatorResponseData batchResponse(List<Coordinator> found) {
+        return new FindCoordinatorResponseData().setCoordinators(found);
+    }
+
+    private static FindCoordinatorResponseData singleResponse(Coordinator found) {
+        return new FindCoordinatorResponseData()
+                .setErrorCode(found.errorCode())
+                .setErrorMessage(found.errorMessage())
+                .setNodeId(found.nodeId())
+                .setHost(found.host())
+                .setPort(found.port());
+    }
+}

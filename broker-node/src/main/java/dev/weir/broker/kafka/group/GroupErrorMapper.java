@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.classic.core.ClassicGroupError;
+import dev.weir.broker.kafka.KafkaErrors;
+
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.concurrent.CompletionException;
+
+/// Refusals that are about groups, in Kafka's codes. Stateless.
+final class GroupErrorMapper {
+
+    private GroupErrorMapper() {}
+
+    static Errors of(ClassicGroupError reason) {
+        return switch (reason) {
+            case UNKNOWN_MEMBER, WRONG_GROUP_TYPE -> Errors.UNKNOWN_MEMBER_ID;
+            case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
+            case FENCED_INSTANCE_ID -> Errors.FENCED_INSTANCE_ID;
+            case ILLEGAL_GENERATION -> Errors.ILLEGAL_GENERATION;
+            case REBALANCE_IN_PROGRESS -> Errors.REBALANCE_IN_PROGRESS;
+            case INCONSISTENT_GROUP_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
+            case GROUP_FULL, COORDINATOR_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
+            case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+            case MEMBER_EPOCH_REQUIRED -> Errors.UNSUPPORTED_VERSION;
+            case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
+        };
+    }
+
+    /// What a room threw, or a call of it failed with.
+    static Errors of(Throwable failure) {
+        return cause(failure) instanceof ApiException rejection
+                ? of(rejection.error().reason())
+                : Errors.UNKNOWN_SERVER_ERROR;
+    }
+
+    static boolean hasReason(Throwable failure, ErrorReason reason) {
+        return cause(failure) instanceof ApiException rejection
+                && rejection.error().reason() == reason;
+    }
+
+    private static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null
+                ? failure.getCause()
+                : failure;
+    }
+
+    private static Errors of(ErrorReason reason) {
+        return switch (reason) {
+            case ACL_DENIED -> Errors.GROUP_AUTHORIZATION_FAILED;
+            case INVALID_REQUEST -> Errors.INVALID_GROUP_ID;
+            default -> KafkaErrors.of(reason);
+        };
+    }
+}

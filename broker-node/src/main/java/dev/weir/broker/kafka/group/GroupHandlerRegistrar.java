@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.kafka.KafkaApi;
+
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+
+/// All requests about groups, with their handlers.
+public final class GroupHandlerRegistrar {
+
+    private GroupHandlerRegistrar() {}
+
+    /// @param groups what members ask
+    /// @param localGroups what those ask who look after groups
+    public static void register(
+            KafkaHandlerRegistry handlers,
+            GroupMembershipService groups,
+            LocalGroupService localGroups,
+            AccessControl access,
+            KafkaClusterView node) {
+        handlers.register(
+                        KafkaApi.FIND_COORDINATOR,
+                        FindCoordinatorRequestData::new,
+                        new FindCoordinatorHandler(groups, node))
+                .register(
+                        KafkaApi.JOIN_GROUP,
+                        JoinGroupRequestData::new,
+                        new JoinGroupHandler(groups))
+                .register(
+                        KafkaApi.SYNC_GROUP,
+                        SyncGroupRequestData::new,
+                        new SyncGroupHandler(groups))
+                .register(
+                        KafkaApi.HEARTBEAT, HeartbeatRequestData::new, new HeartbeatHandler(groups))
+                .register(
+                        KafkaApi.LEAVE_GROUP,
+                        LeaveGroupRequestData::new,
+                        new LeaveGroupHandler(groups))
+                .register(
+                        KafkaApi.OFFSET_COMMIT,
+                        OffsetCommitRequestData::new,
+                        new OffsetCommitHandler(groups))
+                .register(
+                        KafkaApi.OFFSET_FETCH,
+                        OffsetFetchRequestData::new,
+                        new OffsetFetchHandler(localGroups, node))
+                .register(
+                        KafkaApi.OFFSET_DELETE,
+                        OffsetDeleteRequestData::new,
+                        new OffsetDeleteHandler(localGroups, node))
+                .register(
+                        KafkaApi.DESCRIBE_GROUPS,
+                        DescribeGroupsRequestData::new,
+                        new DescribeGroupsHandler(localGroups, access))
+                .register(
+                        KafkaApi.LIST_GROUPS,
+                        ListGroupsRequestData::new,
+                        new ListGroupsHandler(localGroups))
+                .register(
+                        KafkaApi.DELETE_GROUPS,
+                        DeleteGroupsRequestData::new,
+                        new DeleteGroupsHandler(localGroups))
+                .register(
+                        KafkaApi.CONSUMER_GROUP_HEARTBEAT,
+                        ConsumerGroupHeartbeatRequestData::new,
+                        new ConsumerGroupHeartbeatHandler(groups))
+                .register(
+                        KafkaApi.CONSUMER_GROUP_DESCRIBE,
+                        ConsumerGroupDescribeRequestData::new,
+                        new ConsumerGroupDescribeHandler(localGroups, access, node));
+    }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.classic.core.ClassicGroupError;
+import dev.weir.broker.group.classic.core.ClassicGroupSettings;
+import dev.weir.broker.group.classic.core.ClassicMember;
+import dev.weir.broker.group.classic.core.ClassicProtocol;
+import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.broker.group.classic.core.ClassicResponse;
+import dev.weir.broker.group.classic.core.OpaqueBytes;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
+import org.apache.kafka.common.protocol.Errors;
+
+/// A program wants to be in a classic group's next generation. It waits for the others.
+public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestData> {
+
+    private static final int FIRST_REQUIRING_MEMBER_ID = 4;
+    private static final int FIRST_WITH_TYPE = 7;
+    private static final int FIRST_WITH_SKIP_ASSIGNMENT = 9;
+
+    private final GroupMembershipService groups;
+
+    public JoinGroupHandler(GroupMembershipService groups) {
+        this.groups = groups;
+    }
+
+    @Override
+    public void handle(JoinGroupRequestData request, KafkaCall call) {
+        short version = call.version();
+        if (request.sessionTimeoutMs() < ClassicGroupSettings.MIN_SESSION_TIMEOUT_MS
+                || request.sessionTimeoutMs() > ClassicGroupSettings.MAX_SESSION_TIMEOUT_MS) {
+            call.respond(errorResponse(request, version, Errors.INVALID_SESSION_TIMEOUT));
+            return;
+        }
+        var connection =
+                call.connectionAttribute(JoinGroupConnection.class, JoinGroupConnection::new);
+        var member = member(request, call);
+        var newMemberId = GroupMemberFields.newId(member.instanceId(), member.clientId());
+        var _ =
+                MultiGroupRequests.execute(
+                                () ->
+                                        groups.join(
+                                                request.groupId(),
+                                                requestId ->
+                                                        new ClassicRequest.Join(
+                                                                requestId,
+                                                                newMemberId,
+                                                                member,
+                                                                request.protocolType(),
+                                                                call.version()
+                                                                        >= FIRST_REQUIRING_MEMBER_ID,
+                                                                call.version()
+                                                                        >= FIRST_WITH_SKIP_ASSIGNMENT),
+                                                call.caller(),
+                                                connection::setOnClose))
+                        .thenApply(result -> response(result, request, call.version()))
+                        .exceptionally(
+                                failure ->
+                                        errorResponse(
+                                                request, version, GroupErrorMapper.of(failure)))
+                        .thenAccept(call::respond);
+    }
+
+    private static ClassicMember member(JoinGroupRequestData request, KafkaCall call) {
+        int sessionTimeoutMs = request.sessionTimeoutMs();
+        return new ClassicMember(
+                request.memberId(),
+                GroupMemberFields.orEmpty(request.groupInstanceId()),
+                GroupMemberFields.clientId(call),
+                GroupMemberFields.host(call),
+                sessionTimeoutMs,
+                // The oldest clients name one time for both.
+                request.rebalanceTimeoutMs() > 0 ? request.rebalanceTimeoutMs() : sessionTimeoutMs,
+                request.protocols().stream()
+                        .map(
+                                each ->
+                                        new ClassicProtocol(
+                                                each.name(), OpaqueBytes.of(each.metadata())))
+                        .toList(),
+                0,
+                OpaqueBytes.EMPTY);
+    }
+
+    private static JoinGroupResponseData response(
+            ClassicResponse result, JoinGroupRequestData request, short version) {
+        return switch (result) {
+            case ClassicResponse.Joined joined -> joinedResponse(joined, version);
+            case ClassicResponse.MemberIdRequired(var memberId) ->
+                    errorResponse(request, version, Errors.MEMBER_ID_REQUIRED)
+                            .setMemberId(memberId);
+            case ClassicResponse.Rejected(var reason) ->
+                    errorResponse(
+                            request,
+                            version,
+                            reason == ClassicGroupError.WRONG_GROUP_TYPE
+                                    ? Errors.INCONSISTENT_GROUP_PROTOCOL
+                                    : GroupErrorMapper.of(reason));
+            default -> throw new IllegalStateException("not for a join: " + result);
+        };
+    }
+
+    private static JoinGroupResponseData joinedResponse(
+            ClassicResponse.Joined joined, short version) {
+        var generation = joined.generation();
+        var response =
+                new JoinGroupResponseData()
+                        .setGenerationId(generation.number())
+                        .setProtocolName(generation.protocol())
+                        .setLeader(joined.leaderId())
+                        .setSkipAssignment(joined.skipAssignment())
+                        .setMemberId(joined.memberId());
+        if (version >= FIRST_WITH_TYPE) {
+            response.setProtocolType(generation.protocolType());
+        }
+        for (var member : joined.members()) {
+            response.members()
+                    .add(
+                            new JoinGroupResponseMember()
+                                    .setMemberId(member.memberId())
+                                    .setGroupInstanceId(
+                                            GroupMemberFields.orNull(member.instanceId()))
+                                    .setMetadata(
+                                            member.metadata(generation.protocol()).toByteArray()));
+        }
+        return response;
+    }
+
+    private static JoinGroupResponseData errorResponse(
+            JoinGroupRequestData request, short version, Errors reason) {
+        return new JoinGroupResponseData()
+                .setErrorCode(reason.code())
+                .setGenerationId(-1)
+                .setProtocolName(version >= FIRST_WITH_TYPE ? null : "")
+                .setMemberId(request.memberId());
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupSummary;
+
+/// What Kafka's clients call the kinds and states of groups. Stateless.
+final class KafkaGroupStates {
+
+    static final String DEAD = "Dead";
+
+    private KafkaGroupStates() {}
+
+    static String type(GroupSnapshot group) {
+        return group.isConsumerProtocol() ? "consumer" : "classic";
+    }
+
+    static String protocolType(GroupSnapshot group) {
+        return group.isConsumerProtocol()
+                ? ConsumerProtocolParser.PROTOCOL_TYPE
+                : group.classic().protocolType();
+    }
+
+    static String state(GroupSnapshot group) {
+        if (group.isConsumerProtocol()) {
+            return switch (GroupSummary.State.of(group)) {
+                case EMPTY -> "Empty";
+                case RECONCILING -> "Reconciling";
+                case STABLE -> "Stable";
+            };
+        }
+        return switch (group.classic().state()) {
+            case EMPTY -> "Empty";
+            case PREPARING_REBALANCE -> "PreparingRebalance";
+            case COMPLETING_REBALANCE -> "CompletingRebalance";
+            case STABLE -> "Stable";
+        };
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.group;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.GroupAdminService;
+import dev.weir.broker.group.GroupApiErrors;
+import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupMembershipService.CommitResult;
+import dev.weir.broker.group.classic.core.ClassicGroupError;
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaErrors;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.TopicKey;
+
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.OptionalInt;
+import java.util.function.BiFunction;
+
+/// A member, or a program without membership, says how far a group got.
+public final class OffsetCommitHandler implements KafkaApiHandler<OffsetCommitRequestData> {
+
+    private static final int FIRST_WITH_GROUP_NOT_FOUND = 9;
+    private static final int FIRST_WITH_MEMBER_EPOCH = 9;
+    private static final int FIRST_WITH_IDS = 10;
+
+    private final GroupMembershipService groups;
+
+    public OffsetCommitHandler(GroupMembershipService groups) {
+        this.groups = groups;
+    }
+
+    @Override
+    public void handle(OffsetCommitRequestData request, KafkaCall call) {
+        boolean isById = call.version() >= FIRST_WITH_IDS;
+        long nowMs = System.currentTimeMillis();
+        var offsets = new ArrayList<GroupAdminService.OffsetToSet>();
+        for (var topic : request.topics()) {
+            for (var partition : topic.partitions()) {
+                offsets.add(
+                        new GroupAdminService.OffsetToSet(
+                                key(topic, partition, isById), offset(partition, nowMs)));
+            }
+        }
+        var identity =
+                GroupMemberFields.identity(
+                        request.memberId(),
+                        request.groupInstanceId(),
+                        request.generationIdOrMemberEpoch());
+        var _ =
+                MultiGroupRequests.execute(
+                                () ->
+                                        groups.commit(
+                                                request.groupId(),
+                                                identity,
+                                                call.version() >= FIRST_WITH_MEMBER_EPOCH,
+                                                offsets,
+                                                call.caller()))
+                        .thenApply(result -> response(request, call.version(), result))
+                        .exceptionally(
+                                failure -> {
+                                    var reason = GroupErrorMapper.of(failure);
+                                    return response(request, (_, _) -> reason);
+                                })
+                        .thenAccept(call::respond);
+    }
+
+    private static PartitionKey key(
+            OffsetCommitRequestTopic topic,
+            OffsetCommitRequestPartition partition,
+            boolean isById) {
+        var key =
+                isById
+                        ? new TopicKey.ById(KafkaUuids.toJava(topic.topicId()))
+                        : new TopicKey.ByName(topic.name());
+        return new PartitionKey(key, partition.partitionIndex());
+    }
+
+    private static CommittedOffset offset(OffsetCommitRequestPartition partition, long nowMs) {
+        int epoch = partition.committedLeaderEpoch();
+        return new CommittedOffset(
+                partition.committedOffset(),
+                epoch < 0 ? OptionalInt.empty() : OptionalInt.of(epoch),
+                GroupMemberFields.orEmpty(partition.committedMetadata()),
+                nowMs);
+    }
+
+    private static OffsetCommitResponseData response(
+            OffsetCommitRequestData request, short version, CommitResult result) {
+        var byPartition =
+                switch (result) {
+                    case CommitResult.Rejected(_, var invalid) -> invalid;
+                    case CommitResult.Accepted(var rejected) -> rejected;
+                };
+        var groupError =
+                result instanceof CommitResult.Rejected(var reason, _)
+                        ? code(reason, version)
+                        : Errors.NONE;
+        return response(
+                request,
+                (topic, partition) -> {
+                    var reason = byPartition.get(key(topic, partition, version >= FIRST_WITH_IDS));
+                    var partitionError = reason == null ? Errors.NONE : code(reason, partition);
+                    // Kafka checks the partition, then the member, then the metadata.
+                    boolean takesPrecedence =
+                            partitionError != Errors.NONE
+                                    && partitionError != Errors.OFFSET_METADATA_TOO_LARGE;
+                    return takesPrecedence || groupError == Errors.NONE
+                            ? partitionError
+                            : groupError;
+                });
+    }
+
+    private static Errors code(ClassicGroupError reason, short version) {
+        if (reason == ClassicGroupError.COORDINATOR_FULL) {
+            return Errors.INVALID_COMMIT_OFFSET_SIZE;
+        }
+        return reason == ClassicGroupError.UNKNOWN_GROUP && version < FIRST_WITH_GROUP_NOT_FOUND
+                ? Errors.ILLEGAL_GENERATION
+                : GroupErrorMapper.of(reason);
+    }
+
+    private static Errors code(ApiError reason, OffsetCommitRequestPartition partition) {
+        boolean isMetadataTooLarge =
+                GroupMemberFields.orEmpty(partition.committedMetadata()).length()
+                        > GroupApiErrors.MAX_METADATA_LENGTH;
+        if (reason.reason() == ErrorReason.INVALID_REQUEST && isMetadataTooLarge) {
+            return Errors.OFFSET_METADATA_TOO_LARGE;
+        }
+        return reason.reason() == ErrorReason.FENCED_MEMBER_EPOCH
+                ? Errors.STALE_MEMBER_EPOCH
+                : KafkaErrors.ofLookup(reason);
+    }
+
+    private static OffsetCommitResponseData response(
+            OffsetCommitRequestData request,
+            BiFunction<OffsetCommitRequestTopic, OffsetCommitRequestPartition, Errors> code) {
+        var response = new OffsetCommitResponseData();
+        for (var topic : request.topics()) {
+            if (topic.partitions().isEmpty()) {
+                continue;
+            }
+            var topicResponse =
+                    new OffsetCommitResponseTopic()
+                            .setName(topic.name())
+                            .setTopicId(topic.topicId());
+            response.topics().add(topicResponse);
+            for (var partition : topic.partitions()) {
+                topicResponse
+                        .partitions()
+                        .add(
+                                new OffsetCommitResponsePartition()
+                                        .setPartitionIndex(partition.partitionIndex())
+                                        .setErrorCode(code.apply(topic, partition).code()));
+            }
+        }
+        return response;
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.records;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaErrors;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.kafka.LeaderHintResolver;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.TopicKey;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.replica.Partition;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
+import java.util.OptionalInt;
+
+/// Finds who is to be read.
+///
+/// **Threading:** any thread.
+record FetchReplicaResolver(PartitionRouter router, LeaderHintResolver leaders) {
+
+    /// The first version that names the leader in an error response.
+    private static final int LEADER_HINT_VERSION = 16;
+
+    /// Finds the replica of a partition.
+    ///
+    /// @return `false` if nothing is to be read: why, or where, is said in the partition's place
+    boolean resolve(CachedPartition cached, InFlightFetch fetch) {
+        var call = fetch.call();
+        var rack = fetch.request().rackId();
+        var data = cached.responseData();
+        try {
+            var name = cached.key();
+            var key =
+                    Uuid.ZERO_UUID.equals(name.topicId())
+                            ? new TopicKey.ByName(name.topic())
+                            : new TopicKey.ById(KafkaUuids.toJava(name.topicId()));
+            var topic = router.topic(key, call.caller(), Operation.READ);
+            int partition = PartitionRouter.partition(topic, name.partition());
+            var replica = router.replica(topic, partition, OptionalInt.empty());
+            var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), !rack.isEmpty());
+            if (error != Errors.NONE) {
+                data.setErrorCode(error.code());
+                data.setAbortedTransactions(null);
+                if (error != Errors.UNKNOWN_LEADER_EPOCH) {
+                    addLeaderHint(topic, data, fetch.response(), call);
+                }
+                return false;
+            }
+            if (redirect(cached, replica, fetch)) {
+                return false;
+            }
+            cached.setReplica(replica, !rack.isEmpty());
+            return true;
+        } catch (ApiException e) {
+            data.setErrorCode(FetchErrorMapper.normalize(KafkaErrors.ofLookup(e.error())).code());
+            if (data.errorCode() != Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+                // Kafka sends an empty list for a partition that it does not know.
+                data.setAbortedTransactions(List.of());
+            }
+            return false;
+        }
+    }
+
+    /// Names a preferred read replica in the response if one in the client's rack has the offset.
+    /// In-sync replicas have everything between the log start offset and the high watermark. Any
+    /// other offset is for the leader to answer, because only the leader reports it as out of
+    /// range.
+    private boolean redirect(CachedPartition cached, Partition replica, InFlightFetch fetch) {
+        var redirects = fetch.redirects();
+        if (redirects == null || !replica.isLeader() || leaders.node().isGateway()) {
+            return false;
+        }
+        var preferred = router.preferredReadReplica(replica.id(), fetch.request().rackId());
+        var status = replica.status();
+        long offset = cached.offset();
+        if (preferred.isEmpty()
+                || offset < status.logStartOffset()
+                || offset > status.highWatermark()
+                || !redirects.tryRedirect(replica.id(), offset)) {
+            return false;
+        }
+        cached.setBounds(status.highWatermark(), status.logStartOffset());
+        cached.responseData().setPreferredReadReplica(preferred.get().nodeId());
+        return true;
+    }
+
+    private void addLeaderHint(
+            TopicImage topic, PartitionData data, FetchResponseData response, KafkaCall call) {
+        if (call.version() < LEADER_HINT_VERSION) {
+            return;
+        }
+        leaders.find(topic, data.partitionIndex())
+                .ifPresent(
+                        leader -> {
+                            data.currentLeader()
+                                    .setLeaderId(leader.nodeId())
+                                    .setLeaderEpoch(leader.epoch());
+                            if (response.nodeEndpoints().find(leader.nodeId()) == null) {
+                                response.nodeEndpoints()
+                                        .add(
+                                                new NodeEndpoint()
+                                                        .setNodeId(leader.nodeId())
+                                                        .setHost(leader.endpoint().host())
+                                                        .setPort(leader.endpoint().port())
+                                                        .setRack(leader.rack().orElse(null)));
+                            }
+                        });
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.records;
+
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.PartitionState;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+
+/// Lets a question about leaders wait while one of them is being replaced.
+///
+/// A client whose leader dies asks for the next one within a millisecond, and an election takes
+/// longer. Told of the old leader again, it pauses before it asks again, and each time for twice as
+/// long: several times what the election takes.
+///
+/// @param node the cluster as the client sees it
+/// @param isLost whether this node has just lost its connection to another one
+/// @param timers for the next look
+public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, StreamTimer timers) {
+
+    private static final long MAX_WAIT_MS = 1_000;
+    private static final long POLL_INTERVAL_MS = 10;
+
+    /// A question about more partitions is answered at once: looking at them every few milliseconds
+    /// would hold up the event loop.
+    private static final int MAX_PARTITIONS = 1_000;
+
+    /// Goes on, on the connection's event loop, when every partition that was asked for has a
+    /// leader that may be alive, when none can take over, or after a second.
+    void awaitLeaders(MetadataRequestData request, KafkaCall call, Runnable callback) {
+        var topics = request.topics();
+        if (node.isGateway() || topics == null || countPartitions(topics) > MAX_PARTITIONS) {
+            callback.run();
+            return;
+        }
+        poll(request, call, StreamTimer.nowMs() + MAX_WAIT_MS, callback);
+    }
+
+    /// A topic that is not there counts as one, for it is looked for too.
+    private long countPartitions(List<MetadataRequestTopic> topics) {
+        var image = node.image();
+        return topics.stream()
+                .mapToLong(
+                        requested ->
+                                find(image, requested)
+                                        .map(topic -> topic.partitions().size())
+                                        .orElse(1))
+                .sum();
+    }
+
+    private void poll(
+            MetadataRequestData request, KafkaCall call, long deadlineMs, Runnable callback) {
+        var image = node.image();
+        boolean isElecting =
+                request.topics().stream()
+                        .flatMap(requested -> find(image, requested).stream())
+                        .flatMap(topic -> topic.partitions().stream())
+                        .anyMatch(this::isElectionPending);
+        if (!isElecting || StreamTimer.nowMs() >= deadlineMs) {
+            callback.run();
+            return;
+        }
+        try {
+            var _ =
+                    timers.schedule(
+                            POLL_INTERVAL_MS,
+                            () ->
+                                    call.runOnEventLoop(
+                                            () -> poll(request, call, deadlineMs, callback)));
+        } catch (RejectedExecutionException stopping) {
+            callback.run();
+        }
+    }
+
+    private boolean isElectionPending(PartitionState state) {
+        var leader = state.leader();
+        return (leader.isEmpty() || isUnavailable(leader.getAsInt()))
+                && Stream.concat(state.isr().stream(), state.elr().stream())
+                        .anyMatch(member -> !isUnavailable(member));
+    }
+
+    private boolean isUnavailable(int member) {
+        return !node.isLive(member) || (member != node.nodeId() && isLost.test(member));
+    }
+
+    private static Optional<TopicImage> find(ClusterImage image, MetadataRequestTopic requested) {
+        var name = requested.name();
+        if (!Uuid.ZERO_UUID.equals(requested.topicId())) {
+            return image.topics().topic(KafkaUuids.toJava(requested.topicId()));
+        }
+        return name == null ? Optional.empty() : image.topics().topic(name);
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.records;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaErrors;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.TopicKey;
+import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.OffsetQuery;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// The questions of one request, each to one partition's leader. The request is answered with the
+/// last of them.
+///
+/// **Threading:** questions are asked by one thread and answered by any.
+final class OffsetLookupBatch {
+
+    private final PartitionRouter router;
+    private final KafkaCall call;
+    private final ApiMessage response;
+
+    /// Questions without an answer, and one for who asks them.
+    private final AtomicInteger remaining = new AtomicInteger(1);
+
+    /// Where one answer goes.
+    interface Callback {
+
+        /// @param error `NONE` with what was found; anything else comes without it
+        void onResult(Errors error, ListOffsetsOutcome outcome);
+    }
+
+    /// @param response sent when all is answered
+    OffsetLookupBatch(PartitionRouter router, KafkaCall call, ApiMessage response) {
+        this.router = router;
+        this.call = call;
+        this.response = response;
+    }
+
+    /// Asks the replica here.
+    ///
+    /// @param epoch the leader epoch that the client knows, or -1 if it sent none
+    void lookUp(String name, int index, int epoch, OffsetQuery query, Callback callback) {
+        remaining.incrementAndGet();
+        try {
+            var topic = router.topic(new TopicKey.ByName(name), call.caller(), Operation.DESCRIBE);
+            int partition = PartitionRouter.partition(topic, index);
+            var replica = router.replica(topic, partition, OptionalInt.empty());
+            var epochError = LeaderEpochValidator.check(replica, epoch, false);
+            if (epochError != Errors.NONE) {
+                reject(callback, epochError);
+                return;
+            }
+            var errors = new PartitionErrors(name, partition, OptionalInt.empty());
+            replica.listOffsets(
+                    query,
+                    OptionalInt.empty(),
+                    outcome -> {
+                        callback.onResult(error(outcome, errors), outcome);
+                        countDown();
+                    });
+        } catch (ApiException e) {
+            reject(callback, KafkaErrors.ofLookup(e.error()));
+        }
+    }
+
+    private void reject(Callback callback, Errors error) {
+        callback.onResult(error, new ListOffsetsOutcome.Unknown());
+        countDown();
+    }
+
+    private static Errors error(ListOffsetsOutcome outcome, PartitionErrors errors) {
+        return switch (outcome) {
+            case ListOffsetsOutcome.Found _, ListOffsetsOutcome.Unknown _ -> Errors.NONE;
+            default -> KafkaErrors.of(errors.of(outcome).reason());
+        };
+    }
+
+    /// One more is answered, or all are asked.
+    void countDown() {
+        if (remaining.decrementAndGet() == 0) {
+            call.respond(response);
+        }
+    }
+}

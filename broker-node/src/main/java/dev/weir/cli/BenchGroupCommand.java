@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.client.ClientException;
+import dev.weir.client.Consumer;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ConsumerRebalanceListener;
+import dev.weir.client.NewTopic;
+import dev.weir.client.TopicChange;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/// `weir bench group`: how long partitions have no reader when a group changes.
+@Command(
+        name = "group",
+        description = {
+            "Measures how fast a consumer group settles: a topic grows from as many partitions as"
+                    + " there are members; then one more member, a process of its own, is killed"
+                    + " (kill -9), and another one stopped (SIGSTOP). Makes a topic of its own, and"
+                    + " deletes it.",
+            "The last line on standard output is JSON:",
+            "  {\"members\":N,\"partitions\":N,\"settledMs\":..,\"stopped\":N,\"killedMs\":..,"
+                    + "\"pausedMs\":..}",
+            "settledMs: from the order to grow until every partition is read; stopped: how many"
+                    + " partitions were taken from their readers for it; killedMs, pausedMs: from"
+                    + " the signal until the member's partitions are read again."
+        },
+        footer = {"", "Examples:", "  weir bench group --members 10 --partitions 900"})
+final class BenchGroupCommand extends ClientCommand {
+
+    private static final long TIMEOUT_NS = Duration.ofSeconds(60).toNanos();
+    private static final double NS_PER_MS = 1e6;
+
+    @Option(
+            names = "--members",
+            paramLabel = "N",
+            defaultValue = "10",
+            description = "Default: ${DEFAULT-VALUE}.")
+    private int members;
+
+    @Option(
+            names = "--partitions",
+            paramLabel = "N",
+            defaultValue = "900",
+            description = "That the topic grows to. Default: ${DEFAULT-VALUE}.")
+    private int partitions;
+
+    /// Who reads what.
+    private final Map<TopicPartition, Member> owners = new ConcurrentHashMap<>();
+
+    private final AtomicInteger revoked = new AtomicInteger();
+    private volatile long lastAssignedNs;
+
+    @Override
+    void run(WeirClient client) throws IOException {
+        if (members < 2 || partitions <= members) {
+            throw new CommandFailedException(
+                    "use --members 2 or more, and more --partitions than that");
+        }
+        var topic = "bench-group-" + UUID.randomUUID();
+        client.admin().createTopic(new NewTopic(topic, members, 0, Map.of()), false);
+        var all = new ArrayList<Member>();
+        try {
+            for (int i = 0; i < members; i++) {
+                all.add(new Member(topic));
+            }
+            await(() -> all.stream().allMatch(member -> member.owned() == 1));
+            revoked.set(0);
+
+            long growStartNs = System.nanoTime();
+            client.admin()
+                    .alterTopic(topic, new TopicChange(partitions, Map.of(), List.of()), false);
+            await(() -> owners.size() == partitions);
+            // The order's answer waits for all replicas; readers do not.
+            double settledMs = (lastAssignedNs - growStartNs) / NS_PER_MS;
+            int revokedCount = revoked.get();
+            await(() -> all.stream().allMatch(member -> member.owned() >= partitions / members));
+
+            double killedMs = measureMemberLoss(topic, "KILL");
+            double silentMs = measureMemberLoss(topic, "STOP");
+            err().printf(
+                            "settled in %.0f ms, %d partitions stopped for it; partitions of a"
+                                    + " killed member are read again after %.0f ms, of a silent one"
+                                    + " after %.0f ms%n",
+                            settledMs, revokedCount, killedMs, silentMs);
+            out().println(
+                            JsonBuilder.object()
+                                    .put("members", members)
+                                    .put("partitions", partitions)
+                                    .put("settledMs", settledMs)
+                                    .put("stopped", revokedCount)
+                                    .put("killedMs", killedMs)
+                                    .put("pausedMs", silentMs));
+        } finally {
+            // Each waits a while for its calls.
+            try (var closers = Executors.newVirtualThreadPerTaskExecutor()) {
+                all.forEach(member -> closers.execute(member::closeAbruptly));
+            }
+            client.admin().deleteTopic(topic);
+        }
+    }
+
+    /// Has one more member join, and sends it a signal.
+    ///
+    /// @return until its partitions are read again, in milliseconds
+    private double measureMemberLoss(String topic, String signal) throws IOException {
+        var process =
+                SelfLauncher.process(
+                                List.of(),
+                                List.of(
+                                        "consume",
+                                        topic,
+                                        "--group",
+                                        topic,
+                                        "--bootstrap",
+                                        String.join(",", connection().bootstrapServers())))
+                        .redirectErrorStream(true)
+                        .redirectOutput(Redirect.DISCARD)
+                        .start();
+        try {
+            int share = partitions / (members + 1);
+            await(() -> owners.size() <= partitions - share);
+            long signalNs = System.nanoTime();
+            new ProcessBuilder("kill", "-" + signal, String.valueOf(process.pid())).start();
+            await(() -> owners.size() == partitions);
+            return (System.nanoTime() - signalNs) / NS_PER_MS;
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TIMEOUT_NS;
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadlineNs > 0) {
+                throw new CommandFailedException("the group does not settle within a minute");
+            }
+            LockSupport.parkNanos(1_000_000);
+        }
+    }
+
+    /// A member with a connection of its own.
+    private final class Member implements ConsumerRebalanceListener {
+
+        private final WeirClient client = WeirClient.connect(connection());
+        private final Consumer consumer;
+        private volatile boolean isClosed;
+
+        Member(String topic) {
+            consumer = client.consumer(ConsumerConfig.of(topic, topic), this);
+            var _ = Thread.ofPlatform().name("bench-member").daemon().start(this::read);
+        }
+
+        private void read() {
+            while (!isClosed) {
+                try {
+                    var _ = consumer.poll(Duration.ofMillis(100));
+                } catch (ClientException e) {
+                    if (!isClosed) {
+                        throw e;
+                    }
+                }
+            }
+        }
+
+        int owned() {
+            return (int) owners.values().stream().filter(this::equals).count();
+        }
+
+        /// Closes the connection, and says nothing before.
+        void closeAbruptly() {
+            isClosed = true;
+            client.close();
+        }
+
+        @Override
+        public void onPartitionsAssigned(Set<TopicPartition> assigned) {
+            lastAssignedNs = System.nanoTime();
+            assigned.forEach(partition -> owners.put(partition, this));
+        }
+
+        @Override
+        public void onPartitionsRevoked(Set<TopicPartition> revokedPartitions) {
+            revoked.addAndGet(revokedPartitions.size());
+            revokedPartitions.forEach(partition -> owners.remove(partition, this));
+        }
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import picocli.CommandLine.Option;
+
+/// The options `--dry-run` and `--yes` of a command that may delete records.
+final class ConfirmationOptions {
+
+    @Option(names = "--dry-run", description = "Show what would be deleted, and change nothing.")
+    private boolean isDryRun;
+
+    @Option(
+            names = "--yes",
+            description =
+                    "Delete records without asking. Without a terminal, a command that would delete"
+                            + " records fails unless this is given.")
+    private boolean isConfirmed;
+
+    boolean isDryRun() {
+        return isDryRun;
+    }
+
+    /// Whether the deletion was confirmed on the command line. `--dry-run` takes precedence.
+    boolean isConfirmed() {
+        return isConfirmed && !isDryRun;
+    }
+
+    /// Asks on the terminal whether to delete what was just shown.
+    ///
+    /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
+    @SuppressWarnings("SystemConsoleNull") // it is null again without a terminal since Java 25
+    static void prompt(ClientCommand command) {
+        command.out().flush();
+        var console = System.console();
+        if (console == null || !console.isTerminal() || command.isJsonOutput()) {
+            throw new CommandFailedException(
+                    "this would delete records, so nothing was changed: add --yes to confirm");
+        }
+        var response = console.readLine("This cannot be undone. Type 'yes' to continue: ");
+        if (response == null || !response.strip().equals("yes")) {
+            throw new CommandFailedException("not confirmed, so nothing was changed");
+        }
+    }
+}

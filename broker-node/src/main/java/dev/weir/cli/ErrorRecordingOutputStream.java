@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.OutputStream;
+
+/// Remembers why it could not be written: a `PrintWriter` only knows that something went wrong.
+///
+/// **Threading:** any thread.
+final class ErrorRecordingOutputStream extends OutputStream {
+
+    private final OutputStream target;
+    private volatile @Nullable IOException failure;
+
+    ErrorRecordingOutputStream(OutputStream target) {
+        this.target = target;
+    }
+
+    /// The first failure; null while there was none.
+    @Nullable IOException failure() {
+        return failure;
+    }
+
+    @Override
+    public void write(int b) throws IOException {
+        write(new byte[] {(byte) b}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int from, int count) throws IOException {
+        try {
+            target.write(bytes, from, count);
+        } catch (IOException e) {
+            if (failure == null) {
+                failure = e;
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public void flush() throws IOException {
+        target.flush();
+    }
+}

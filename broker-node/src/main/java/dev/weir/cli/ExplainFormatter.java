@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.api.v1.ExplainClusterResponse;
+import dev.weir.api.v1.ExplainGroupResponse;
+import dev.weir.api.v1.ExplainPartitionResponse;
+import dev.weir.api.v1.ExplainRecordResponse;
+import dev.weir.api.v1.Finding;
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.ReplicaProgress;
+import dev.weir.api.v1.StoredBatch;
+import dev.weir.client.TopicPartition;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/// Explanations in lines for people.
+final class ExplainFormatter {
+
+    private ExplainFormatter() {}
+
+    static List<String> cluster(ExplainClusterResponse response) {
+        var lines = new ArrayList<String>();
+        lines.add(response.getTitle());
+        lines.add(response.getDetail());
+        for (var finding : response.getFindingsList()) {
+            lines.add("");
+            lines.add(
+                    (finding.getActionRequired() ? "needs you: " : "mends itself: ")
+                            + finding.getTitle()
+                            + (finding.getSinceMs() > 0
+                                    ? ", since " + Instant.ofEpochMilli(finding.getSinceMs())
+                                    : ""));
+            lines.add("  " + finding.getDetail());
+            if (!finding.getCommand().isEmpty()) {
+                lines.add("  more: " + finding.getCommand());
+            }
+        }
+        return lines;
+    }
+
+    static List<String> partition(TopicPartition partition, ExplainPartitionResponse response) {
+        var lines = new ArrayList<String>();
+        lines.add(partition + ": " + state(response.getPartition()));
+        response.getFindingsList().forEach(finding -> add(finding, lines));
+        if (response.getReplicasCount() > 0) {
+            lines.add("");
+            lines.add("NODE  IN SYNC     LOG END     ON DISK  BEHIND");
+        }
+        for (var replica : response.getReplicasList()) {
+            boolean isInSync = response.getPartition().getIsrList().contains(replica.getNodeId());
+            lines.add(
+                    "%4d  %-7s  %10s  %10s  %s"
+                            .formatted(
+                                    replica.getNodeId(),
+                                    isInSync ? "yes" : "no",
+                                    replica.hasLogEndOffset() ? replica.getLogEndOffset() : "-",
+                                    replica.hasDurableEndOffset()
+                                            ? replica.getDurableEndOffset()
+                                            : "-",
+                                    timeLag(replica)));
+        }
+        return lines;
+    }
+
+    static List<String> record(TopicPartition partition, ExplainRecordResponse response) {
+        var lines = new ArrayList<String>();
+        lines.add(partition + ": " + state(response.getPartition()));
+        response.getFindingsList().forEach(finding -> add(finding, lines));
+        if (response.hasTimestampMs()) {
+            lines.add("record: time " + Instant.ofEpochMilli(response.getTimestampMs()));
+        }
+        if (response.hasBatch()) {
+            lines.add(batch(response.getBatch()));
+        }
+        return lines;
+    }
+
+    static List<String> group(String name, ExplainGroupResponse response) {
+        var lines = new ArrayList<String>();
+        var group = response.getGroup();
+        lines.add(
+                response.hasGroup()
+                        ? "group %s: %s, %d member(s), coordinated by node %d"
+                                .formatted(
+                                        name,
+                                        name(group.getState(), "GROUP_STATE_")
+                                                .toLowerCase(Locale.ROOT),
+                                        group.getMembersCount(),
+                                        group.getCoordinator())
+                        : "group " + name);
+        response.getFindingsList().forEach(finding -> add(finding, lines));
+        return lines;
+    }
+
+    private static String state(PartitionDescription partition) {
+        var leader =
+                partition.hasLeader() ? "node " + partition.getLeader() + " leads" : "nobody leads";
+        var log =
+                partition.hasHighWatermark()
+                        ? ", readable from offset %d to below %d"
+                                .formatted(
+                                        partition.getLogStartOffset(), partition.getHighWatermark())
+                        : "";
+        return "%s in epoch %d, in sync %s of %s%s"
+                .formatted(
+                        leader,
+                        partition.getLeaderEpoch(),
+                        ids(partition.getIsrList()),
+                        ids(partition.getReplicasList()),
+                        log);
+    }
+
+    private static String ids(List<Integer> nodes) {
+        return nodes.isEmpty()
+                ? "none"
+                : String.join(",", nodes.stream().map(String::valueOf).toList());
+    }
+
+    private static void add(Finding finding, List<String> lines) {
+        lines.add("");
+        lines.add(name(finding.getCode(), "FINDING_CODE_") + ": " + finding.getCause());
+        if (!finding.getAdvice().isEmpty()) {
+            lines.add("  do: " + finding.getAdvice());
+        }
+        if (!finding.getCommand().isEmpty()) {
+            lines.add("  $ " + finding.getCommand());
+        }
+    }
+
+    /// The name of a value without that of its type.
+    private static String name(Enum<?> value, String prefix) {
+        return value.name().startsWith(prefix)
+                ? value.name().substring(prefix.length())
+                : value.name();
+    }
+
+    private static String timeLag(ReplicaProgress replica) {
+        return replica.getLagMs() == 0
+                ? "-"
+                : String.format(Locale.ROOT, "%.1f s", replica.getLagMs() / 1_000.0);
+    }
+
+    private static String batch(StoredBatch batch) {
+        var text =
+                "batch: offsets %d to %d, %d records, %d bytes, compression %s, leader epoch %d"
+                        .formatted(
+                                batch.getBaseOffset(),
+                                batch.getLastOffset(),
+                                batch.getRecordCount(),
+                                batch.getSizeBytes(),
+                                name(batch.getCompression(), "COMPRESSION_")
+                                        .toLowerCase(Locale.ROOT),
+                                batch.getLeaderEpoch());
+        return batch.hasProducerId()
+                ? text
+                        + ", producer %d epoch %d sequence %d"
+                                .formatted(
+                                        batch.getProducerId(),
+                                        batch.getProducerEpoch(),
+                                        batch.getBaseSequence())
+                : text;
+    }
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.cli.FailoverBenchPlan.PartitionInfo;
+import dev.weir.cli.FailoverBenchPlan.Victim;
+import dev.weir.client.ClientException;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicDescription;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/// Failures of nodes of one cluster under a steady load, one after the other.
+///
+/// **Threading:** one thread.
+final class FailoverBenchRunner {
+
+    /// What a run showed.
+    ///
+    /// @param node who failed
+    /// @param leaderAfter who led the measured partition afterwards
+    /// @param failoverNs from the failure to the end of the longest gap between acknowledgements
+    /// @param acknowledged records
+    /// @param stored records that are there, each counted once
+    /// @param recoveryNs from the start of the victim until every in-sync set was full
+    record Result(
+            int node,
+            int leaderAfter,
+            long failoverNs,
+            int acknowledged,
+            int stored,
+            int lost,
+            int duplicates,
+            int outOfOrder,
+            long recoveryNs) {}
+
+    private static final int REPLICAS = 3;
+    private static final int MAX_TOPICS = 24;
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
+
+    /// So long acknowledgements flow before a failure, and are watched after it.
+    private static final long STEADY_NS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long OBSERVATION_NS = TimeUnit.SECONDS.toNanos(3);
+    private static final long FLOWING_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final LocalCluster cluster;
+    private final WeirClient client;
+    private final Victim victim;
+    private final int partitions;
+    private final String durability;
+    private String topic = "";
+    private int topics;
+
+    FailoverBenchRunner(
+            LocalCluster cluster,
+            WeirClient client,
+            Victim victim,
+            int partitions,
+            String durability) {
+        this.cluster = cluster;
+        this.client = client;
+        this.victim = victim;
+        this.partitions = partitions;
+        this.durability = durability;
+    }
+
+    /// One failure, from a healthy cluster to a healthy cluster.
+    ///
+    /// @throws CommandFailedException when it cannot be brought about, or the cluster does not come
+    ///   back
+    Result run() {
+        var plan = plan();
+        var partition = new TopicPartition(topic, plan.partition());
+        var fromOffset = endOffset(partition);
+        long failedNs;
+        try (var load = new FixedRateProducer(client, partition)) {
+            load.start();
+            await(
+                    "the first acknowledgements",
+                    () -> load.isFlowing(STEADY_NS) && load.timeline().count() > 0);
+            failedNs = System.nanoTime();
+            injectFailure(plan.node());
+            await(
+                    "acknowledgements after the failure",
+                    () ->
+                            System.nanoTime() - failedNs > OBSERVATION_NS
+                                    && load.isFlowing(FLOWING_NS));
+            load.finish(TIMEOUT);
+            var leaderAfter =
+                    client.admin()
+                            .describeTopic(topic)
+                            .partitions()
+                            .get(plan.partition())
+                            .leader()
+                            .orElse(0);
+            var recoveryStartNs = System.nanoTime();
+            recover(plan.node());
+            awaitInSync();
+            var recoveryNs = System.nanoTime() - recoveryStartNs;
+            var failover = load.timeline().failoverNs(failedNs);
+            var verifier = verify(partition, fromOffset, load.acknowledged());
+            return new Result(
+                    plan.node(),
+                    leaderAfter,
+                    failover.orElseThrow(
+                            () -> new CommandFailedException("no acknowledgement came")),
+                    load.acknowledged().size(),
+                    verifier.distinct(),
+                    verifier.lost(),
+                    verifier.duplicates(),
+                    verifier.outOfOrder(),
+                    recoveryNs);
+        }
+    }
+
+    /// Finds a partition whose leader is as the victim wants it; makes topics until one has it.
+    private FailoverBenchPlan plan() {
+        while (true) {
+            if (!topic.isEmpty()) {
+                awaitInSync();
+                // Else the leaders gather on the nodes that did not fail.
+                var _ = client.admin().electLeaders(topic, List.of(), false);
+                awaitInSync();
+                var plan = FailoverBenchPlan.choose(victim, controller(), partitionInfos());
+                if (plan != null) {
+                    return plan;
+                }
+            }
+            if (topics == MAX_TOPICS) {
+                throw new CommandFailedException(
+                        "no partition of %d topics has a leader as '%s' wants it: try again"
+                                .formatted(MAX_TOPICS, victim));
+            }
+            topics++;
+            topic = "failover-" + topics;
+            cluster.createTopic(
+                    client,
+                    new NewTopic(topic, partitions, REPLICAS, Map.of("durability", durability)),
+                    TIMEOUT);
+        }
+    }
+
+    private int controller() {
+        await("an active controller", () -> controllerOrZero() != 0);
+        return controllerOrZero();
+    }
+
+    private int controllerOrZero() {
+        return client.admin().describeCluster().controllerId().orElse(0);
+    }
+
+    private List<PartitionInfo> partitionInfos() {
+        return describe().stream()
+                .map(
+                        partition ->
+                                new PartitionInfo(
+                                        partition.partition(),
+                                        partition.leader(),
+                                        new TreeSet<>(partition.isr())))
+                .toList();
+    }
+
+    private List<TopicDescription.Partition> describe() {
+        return client.admin().describeTopic(topic).partitions();
+    }
+
+    private void awaitInSync() {
+        cluster.awaitServing(client, TIMEOUT);
+        await(
+                "full in-sync sets",
+                () ->
+                        describe().stream()
+                                .allMatch(
+                                        partition ->
+                                                partition.isr().size() == REPLICAS
+                                                        && partition.leader().isPresent()));
+    }
+
+    private void injectFailure(int node) {
+        var process = cluster.node(node);
+        switch (victim) {
+            case LEADER, LEADER_AND_CONTROLLER, FOLLOWER -> process.signalKill();
+            case STOP -> process.pause();
+            case PLANNED -> process.signalStop();
+        }
+    }
+
+    private void recover(int node) {
+        switch (victim) {
+            case LEADER, LEADER_AND_CONTROLLER, FOLLOWER -> {
+                cluster.node(node).kill();
+                cluster.restart(node);
+            }
+            case PLANNED -> {
+                cluster.node(node).stop();
+                cluster.restart(node);
+            }
+            case STOP -> cluster.node(node).resume();
+        }
+    }
+
+    private long endOffset(TopicPartition partition) {
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            return reader.offsetFor(partition, StartPosition.LATEST);
+        }
+    }
+
+    private AckedRecordVerifier verify(
+            TopicPartition partition, long fromOffset, Map<Integer, Long> acknowledged) {
+        var verifier = new AckedRecordVerifier(acknowledged);
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            var end = reader.offsetFor(partition, StartPosition.LATEST);
+            reader.assign(partition, StartPosition.at(fromOffset));
+            for (var next = fromOffset; next < end; ) {
+                var records = reader.poll(POLL_TIMEOUT);
+                if (records.isEmpty()) {
+                    throw new CommandFailedException(
+                            "no record came after offset %d of %d".formatted(next - 1, end));
+                }
+                for (var fetched : records) {
+                    verifier.read(fetched.offset(), FixedRateProducer.numberOf(fetched));
+                    next = fetched.offset() + 1;
+                }
+            }
+        }
+        return verifier;
+    }
+
+    private static void await(String description, BooleanSupplier condition) {
+        var deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
+        while (!evaluate(condition)) {
+            if (System.nanoTime() - deadlineNs > 0) {
+                throw new CommandFailedException(
+                        "no %s after %d s: see server.log in the directories of the nodes"
+                                .formatted(description, TIMEOUT.toSeconds()));
+            }
+            LockSupport.parkNanos(POLL_NS);
+        }
+    }
+
+    /// While a cluster heals, a question may go unanswered.
+    private static boolean evaluate(BooleanSupplier condition) {
+        try {
+            return condition.getAsBoolean();
+        } catch (ClientException.Unreachable e) {
+            return false;
+        } catch (ClientException.Rejected e) {
+            if (e.retryDelay().isEmpty()) {
+                throw e;
+            }
+            return false;
+        }
+    }
+}

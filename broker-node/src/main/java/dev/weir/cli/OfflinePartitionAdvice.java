@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.client.TopicDescription;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// What a partition waits for that nobody leads: one line for the operator.
+final class OfflinePartitionAdvice {
+
+    private OfflinePartitionAdvice() {}
+
+    /// @return empty where there is a leader
+    static Optional<String> of(TopicDescription.Partition partition) {
+        return partition.leader().isPresent()
+                ? Optional.empty()
+                : Optional.of(
+                        "partition %d is offline: %s"
+                                .formatted(partition.partition(), remedy(partition)));
+    }
+
+    /// Returns the advice for nodes that run but cannot open their logs, which a topic's
+    /// description does not distinguish from nodes that are down. Empty if every partition has a
+    /// leader.
+    static Optional<String> ifRunning(String topic, List<TopicDescription.Partition> partitions) {
+        return partitions.stream()
+                .filter(partition -> partition.leader().isEmpty())
+                .findFirst()
+                .map(
+                        partition ->
+                                "if the nodes are already running, 'weir explain partition %s %d' shows the cause"
+                                        .formatted(topic, partition.partition()));
+    }
+
+    private static String remedy(TopicDescription.Partition partition) {
+        var members = new ArrayList<>(partition.isr());
+        members.addAll(partition.elr());
+        if (!members.isEmpty()) {
+            return "start node %s with its disks; one is enough".formatted(ids(members, " or "));
+        }
+        if (!partition.recovering().isEmpty()) {
+            return "start node %s; all of them are needed, the longest log leads"
+                    .formatted(ids(partition.recovering(), " and "));
+        }
+        return "no replica is known to have everything;"
+                + " 'weir cluster elect-leaders --unclean' takes what there is and loses the rest;"
+                + " if files are missing or corrupt, use 'weir topic salvage' instead";
+    }
+
+    private static String ids(List<Integer> nodes, String separator) {
+        return nodes.stream().sorted().map(String::valueOf).collect(Collectors.joining(separator));
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.migrate;
+
+import dev.weir.client.ClientException;
+import dev.weir.client.GroupDescription;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/// Has consumer groups go on here where they are there. One thread.
+public final class GroupOffsetCopier {
+
+    private final WeirClient weir;
+    private final SourceGroupReader source;
+
+    /// What came of it.
+    ///
+    /// @param groups those that have an offset in the copied topics, here as there
+    /// @param warnings those that were left as they are, with the reason; a line each
+    public record Result(int groups, List<String> warnings) {}
+
+    GroupOffsetCopier(WeirClient weir, SourceGroupReader source) {
+        this.weir = weir;
+        this.source = source;
+    }
+
+    /// @param endOffsets of the copied partitions, exclusive: no group goes on behind them
+    Result run(Map<TopicPartition, Long> endOffsets) {
+        int groups = 0;
+        var warnings = new ArrayList<String>();
+        for (var group : source.names()) {
+            var offsets = new HashMap<>(source.committed(group));
+            offsets.keySet().retainAll(endOffsets.keySet());
+            if (offsets.isEmpty()) {
+                continue;
+            }
+            if (group.isEmpty()) {
+                warnings.add("a group without a name: Weir has none");
+                continue;
+            }
+            try {
+                copy(group, offsets, endOffsets, warnings);
+                groups++;
+            } catch (ClientException.Rejected e) {
+                warnings.add("group " + group + ": " + e.getMessage());
+            }
+        }
+        return new Result(groups, List.copyOf(warnings));
+    }
+
+    private void copy(
+            String group,
+            Map<TopicPartition, SourceGroupReader.Committed> sourceOffsets,
+            Map<TopicPartition, Long> endOffsets,
+            List<String> warnings) {
+        var targetOffsets = committedInTarget(group);
+        var offsets = new HashMap<TopicPartition, Long>();
+        var metadata = new HashMap<TopicPartition, String>();
+        boolean isAhead = false;
+        for (var each : sourceOffsets.entrySet()) {
+            var partition = each.getKey();
+            long offset =
+                    Math.min(each.getValue().offset(), endOffsets.getOrDefault(partition, 0L));
+            if (targetOffsets.getOrDefault(partition, 0L) > offset) {
+                isAhead = true;
+            } else {
+                offsets.put(partition, offset);
+                metadata.put(partition, each.getValue().metadata());
+            }
+        }
+        if (isAhead) {
+            warnings.add(
+                    "group %s has read on here: it stays where it is further than there"
+                            .formatted(group));
+        }
+        if (!offsets.isEmpty()) {
+            weir.admin().alterGroupOffsets(group, offsets, metadata);
+        }
+    }
+
+    private Map<TopicPartition, Long> committedInTarget(String group) {
+        try {
+            return weir.admin().describeGroup(group).partitions().stream()
+                    .filter(each -> each.committedOffset().isPresent())
+                    .collect(
+                            Collectors.toMap(
+                                    GroupDescription.Partition::partition,
+                                    each -> each.committedOffset().getAsLong()));
+        } catch (ClientException.Rejected e) {
+            if (e.reason().equals("UNKNOWN_GROUP")) {
+                return Map.of();
+            }
+            throw e;
+        }
+    }
+}

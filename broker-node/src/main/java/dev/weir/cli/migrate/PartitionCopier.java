@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.migrate;
+
+import dev.weir.client.ClientException;
+import dev.weir.client.OffsetPreservingWriter;
+import dev.weir.client.Reader;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// Copies some partitions, one after the other, and again, until it is stopped.
+///
+/// Where a copy ends is asked of Weir: a copier that was killed goes on there, and nothing is
+/// written twice. While one side does not answer the copier tries again, and says what it waits
+/// for; it ends at what will not change.
+final class PartitionCopier implements Runnable {
+
+    private static final long IDLE_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /// For records that the source has and did not send at once: it may have to get them from far
+    /// away.
+    private static final int REMOTE_FETCH_WAIT_MS = 10_000;
+
+    /// Refusals of a batch that come again each time.
+    private static final Set<String> FATAL_REASONS =
+            Set.of(
+                    "ACL_DENIED",
+                    "CORRUPT_BATCH",
+                    "DECOMPRESSED_SIZE_EXCEEDED",
+                    "INVALID_REQUEST",
+                    "INVALID_TIMESTAMP",
+                    "MESSAGE_TOO_LARGE",
+                    "UNAUTHENTICATED",
+                    "UNSUPPORTED");
+
+    private final WeirClient weir;
+    private final SourceClusterClient source;
+    private final List<PartitionCopyProgress> partitions;
+    private final Reader offsets;
+    private @Nullable OffsetPreservingWriter writer;
+    private volatile boolean isStopped;
+    private volatile @Nullable RuntimeException failure;
+
+    PartitionCopier(
+            WeirClient weir, SourceClusterClient source, List<PartitionCopyProgress> partitions) {
+        this.weir = weir;
+        this.source = source;
+        this.partitions = partitions;
+        this.offsets = weir.reader(ReaderConfig.DEFAULT);
+    }
+
+    /// Ends the copier soon. Any thread.
+    void stop() {
+        isStopped = true;
+    }
+
+    /// What ended the copier, if it did not end because it was to.
+    @Nullable RuntimeException failure() {
+        return failure;
+    }
+
+    @Override
+    public void run() {
+        try (source;
+                offsets) {
+            while (!isStopped) {
+                boolean isIdle = true;
+                for (var partition : partitions) {
+                    if (!isStopped && !partition.isBackingOff()) {
+                        isIdle &= !copyNext(partition);
+                    }
+                }
+                if (isIdle) {
+                    LockSupport.parkNanos(IDLE_BACKOFF_NS);
+                }
+            }
+        } catch (RuntimeException e) {
+            failure = e;
+        } finally {
+            closeWriter();
+        }
+    }
+
+    /// Copies the next megabytes.
+    ///
+    /// @return `false` if there were none
+    private boolean copyNext(PartitionCopyProgress progress) {
+        try {
+            if (progress.nextOffset == PartitionCopyProgress.UNKNOWN) {
+                initPosition(progress);
+            }
+            return step(progress);
+        } catch (MigrationException e) {
+            if (e.isTopicMissing()) {
+                progress.onTopicMissing(String.valueOf(e.getMessage()));
+            } else if (e.isRetriable()) {
+                progress.backOff(String.valueOf(e.getMessage()));
+            } else {
+                throw e;
+            }
+        } catch (ClientException e) {
+            closeWriter();
+            if (FATAL_REASONS.contains(e.reason())) {
+                throw MigrationException.fatal(
+                        "%s: Weir does not take the records from offset %d on: %s (%s)"
+                                .formatted(
+                                        progress.partition,
+                                        Math.max(0, progress.nextOffset),
+                                        e.getMessage(),
+                                        e.reason()),
+                        e);
+            }
+            progress.backOff("Weir: " + e.getMessage());
+            // Some of what was sent may be there: Weir is asked.
+            progress.nextOffset = PartitionCopyProgress.UNKNOWN;
+        }
+        return false;
+    }
+
+    private void initPosition(PartitionCopyProgress progress) {
+        var partition = progress.partition;
+        long end = offsets.offsetFor(partition, StartPosition.LATEST);
+        var sourceBounds = source.bounds(partition);
+        if (end > sourceBounds.end()) {
+            throw MigrationException.fatal(
+                    ("%s has %d offsets here and %d there: it was written to by others; delete the"
+                                    + " topic here, or leave it out with --exclude")
+                            .formatted(partition, end, sourceBounds.end()));
+        }
+        if (offsets.offsetFor(partition, StartPosition.EARLIEST) < sourceBounds.start()
+                && sourceBounds.start() <= end) {
+            trim(partition, sourceBounds.start());
+        }
+        progress.nextOffset = end;
+    }
+
+    private boolean step(PartitionCopyProgress progress) {
+        var partition = progress.partition;
+        var fetched = source.fetch(partition, progress.nextOffset, 0);
+        long start = 0;
+        if (fetched.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
+            start = source.bounds(partition).start();
+            fetched = skipRemoved(progress, start);
+        }
+        var batches = SourceBatchConverter.convert(partition, fetched, progress.nextOffset);
+        if (batches.isEmpty() && fetched.lastStableOffset() > progress.nextOffset) {
+            fetched = source.fetch(partition, progress.nextOffset, REMOTE_FETCH_WAIT_MS);
+            batches = SourceBatchConverter.convert(partition, fetched, progress.nextOffset);
+        }
+        write(progress, batches);
+        if (start > 0) {
+            trim(partition, start);
+        }
+        long lag = Math.max(0, fetched.highWatermark() - progress.nextOffset);
+        progress.onFetched(batches.stream().mapToLong(ByteBuffer::capacity).sum(), lag);
+        if (lag > 0 && fetched.lastStableOffset() <= progress.nextOffset) {
+            progress.backOff(
+                    "a transaction is open at the source at offset %d; what is behind it comes when it ends"
+                            .formatted(progress.nextOffset));
+        }
+        return !batches.isEmpty();
+    }
+
+    /// The source has removed records before they were copied: their offsets stay empty here.
+    ///
+    /// @return its first batches, which may begin before its first record
+    private PartitionData skipRemoved(PartitionCopyProgress progress, long start) {
+        var partition = progress.partition;
+        if (progress.nextOffset > start) {
+            throw MigrationException.fatal(
+                    partition + " is shorter there than here: it was made again there");
+        }
+        var first = source.fetch(partition, start, 0);
+        var gap = new ArrayList<ByteBuffer>();
+        long gapEnd = Math.min(SourceBatchConverter.firstOffset(first).orElse(start), start);
+        SourceBatchConverter.fillGap(gap, progress.nextOffset, gapEnd);
+        gap.forEach(SourceBatchConverter::finalizeBatch);
+        write(progress, gap);
+        return first;
+    }
+
+    /// Records that a batch still has, and readers there see no more, are not seen here either.
+    private void trim(TopicPartition partition, long start) {
+        try {
+            for (var deleted :
+                    weir.admin().deleteRecords(Map.of(partition, StartPosition.at(start)))) {
+                if (deleted.failure() != null) {
+                    throw deleted.failure();
+                }
+            }
+        } catch (ClientException.Rejected e) {
+            // From a topic that is only compacted nothing is deleted: what was before the start
+            // there
+            // has a newer record of its key, or none.
+            if (!e.reason().equals("POLICY_VIOLATION")) {
+                throw e;
+            }
+        }
+    }
+
+    private void write(PartitionCopyProgress progress, List<ByteBuffer> batches) {
+        if (!batches.isEmpty()) {
+            batches.forEach(batch -> writer().send(progress.partition, batch));
+            writer().flush();
+            progress.nextOffset = SourceBatchConverter.nextOffset(batches.getLast());
+        }
+    }
+
+    private OffsetPreservingWriter writer() {
+        var open = writer;
+        if (open == null) {
+            open = weir.offsetPreservingWriter();
+            writer = open;
+        }
+        return open;
+    }
+
+    private void closeWriter() {
+        if (writer != null) {
+            writer.close();
+            writer = null;
+        }
+    }
+}

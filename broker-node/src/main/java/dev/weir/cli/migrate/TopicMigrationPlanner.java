@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.migrate;
+
+import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ConfigValue;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicChange;
+import dev.weir.client.TopicListing;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// Says what is to be copied, and makes the topics for it. One thread.
+final class TopicMigrationPlanner {
+
+    private final WeirClient weir;
+    private final SourceClusterClient source;
+    private final SourceTopicReader topics;
+
+    TopicMigrationPlanner(WeirClient weir, SourceClusterClient source) {
+        this.weir = weir;
+        this.source = source;
+        this.topics = new SourceTopicReader(source);
+    }
+
+    /// What would be done; changes nothing.
+    ///
+    /// @throws MigrationException a topic here is no copy of the one there
+    List<TopicMigrationPlan> plan(Predicate<String> filter) {
+        var sourceTopics = topics.all(filter);
+        var targetClusterId = UUID.fromString(weir.admin().serverInfo().clusterId());
+        if (source.clusterId().equals(KafkaUuids.toKafka(targetClusterId).toString())) {
+            throw MigrationException.fatal("--from and --bootstrap are the same cluster");
+        }
+        var target =
+                weir.admin().listTopics(false).stream()
+                        .collect(Collectors.toMap(TopicListing::name, TopicListing::partitions));
+        var defaults = values(weir.admin().describeConfigs(new ConfigResource.Cluster()));
+        return sourceTopics.stream()
+                .map(topic -> planTopic(topic, target.getOrDefault(topic.name(), 0), defaults))
+                .toList();
+    }
+
+    private TopicMigrationPlan planTopic(
+            SourceTopicReader.Topic topic, int targetPartitions, Map<String, String> defaults) {
+        if (targetPartitions > topic.partitions()) {
+            throw MigrationException.fatal(
+                    "%s has %d partitions here and %d there: delete it here, or leave it out with --exclude"
+                            .formatted(topic.name(), targetPartitions, topic.partitions()));
+        }
+        checkIsCopy(topic.name(), targetPartitions);
+        var configs = new TreeMap<>(topic.inherited());
+        configs.entrySet().removeIf(each -> each.getValue().equals(defaults.get(each.getKey())));
+        configs.putAll(topic.settings());
+        var settings = new TreeMap<String, String>();
+        var unsupported = new ArrayList<String>();
+        configs.forEach(
+                (key, value) -> {
+                    if (isSupported(topic, targetPartitions > 0, Map.of(key, value))) {
+                        settings.put(key, value);
+                    } else {
+                        unsupported.add(key + "=" + value);
+                    }
+                });
+        long records =
+                IntStream.range(0, topic.partitions())
+                        .mapToObj(each -> source.bounds(new TopicPartition(topic.name(), each)))
+                        .mapToLong(bounds -> bounds.end() - bounds.start())
+                        .sum();
+        return new TopicMigrationPlan(
+                topic.name(), topic.partitions(), targetPartitions, records, settings, unsupported);
+    }
+
+    /// A topic that others wrote to is not copied over.
+    private void checkIsCopy(String topic, int partitions) {
+        if (partitions == 0) {
+            return;
+        }
+        try (var reader = weir.reader(ReaderConfig.DEFAULT)) {
+            for (int i = 0; i < partitions; i++) {
+                var partition = new TopicPartition(topic, i);
+                long end = reader.offsetFor(partition, StartPosition.LATEST);
+                if (end > reader.offsetFor(partition, StartPosition.EARLIEST)) {
+                    new PartitionVerifier(weir, source, partition).verifyLastRecord(end);
+                }
+            }
+        }
+    }
+
+    private boolean isSupported(
+            SourceTopicReader.Topic topic, boolean existsInTarget, Map<String, String> setting) {
+        var admin = weir.admin();
+        try {
+            if (existsInTarget) {
+                var _ =
+                        admin.alterTopic(
+                                topic.name(), new TopicChange(0, setting, List.of()), true);
+            } else {
+                var _ =
+                        admin.createTopic(
+                                new NewTopic(topic.name(), topic.partitions(), 0, setting), true);
+            }
+            return true;
+        } catch (ClientException.Rejected e) {
+            if (e.reason().equals("INVALID_CONFIG")) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /// Has a topic be here as it is there: made, with as many partitions, with the same settings.
+    void apply(TopicMigrationPlan topic) {
+        var admin = weir.admin();
+        if (topic.isNew()) {
+            var newTopic = new NewTopic(topic.name(), topic.partitions(), 0, topic.settings());
+            var _ = admin.createTopic(newTopic, false);
+            return;
+        }
+        var settings = new HashMap<>(topic.settings());
+        var target = values(admin.describeTopic(topic.name()).configs());
+        settings.entrySet().removeIf(each -> each.getValue().equals(target.get(each.getKey())));
+        int partitions = topic.partitions() > topic.targetPartitions() ? topic.partitions() : 0;
+        if (partitions > 0 || !settings.isEmpty()) {
+            var change = new TopicChange(partitions, settings, List.of());
+            var _ = admin.alterTopic(topic.name(), change, false);
+        }
+    }
+
+    /// Whether records of a topic may be missing on either side because their key has a newer one.
+    boolean isCompacted(String topic) {
+        var target = values(weir.admin().describeTopic(topic).configs());
+        return target.getOrDefault("cleanup.policy", "").contains("compact")
+                || topics.all(topic::equals).stream()
+                        .anyMatch(SourceTopicReader.Topic::isCompacted);
+    }
+
+    /// How many partitions each has there now.
+    SortedMap<String, Integer> partitions(Predicate<String> filter) {
+        return topics.partitions(filter);
+    }
+
+    private static Map<String, String> values(List<ConfigValue> configs) {
+        return configs.stream().collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
+    }
+}

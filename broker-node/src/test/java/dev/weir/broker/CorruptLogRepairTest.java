@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/// Disks that change what was stored, under three real nodes.
+class CorruptLogRepairTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final int RECORDS = 3_000;
+    private static final int VALUE_BYTES = 1_000;
+
+    /// A producer that waits makes its batches larger. With these, the first segment has several,
+    /// and ends behind the last place where it is damaged.
+    private static final int MAX_BATCH_RECORDS = 150;
+
+    @TempDir private static Path directory;
+
+    private static ThreeNodeCluster cluster;
+    private static WeirClient client;
+
+    @BeforeAll
+    static void start() {
+        cluster = ThreeNodeCluster.start(directory, Map.of("log.scrub.interval.ms", "1000"));
+        client =
+                WeirClient.connect(
+                        "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d"
+                                .formatted(
+                                        cluster.node(1).port(),
+                                        cluster.node(2).port(),
+                                        cluster.node(3).port()));
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    void corruptionIsHiddenFromReadersAndRepairedOnAllReplicas() throws Exception {
+        fill("rotten");
+        var originals = new ArrayList<ByteBuffer>();
+        for (int node = 1; node <= 3; node++) {
+            originals.add(read(firstSegment("rotten", node)));
+        }
+
+        for (int node = 1; node <= 3; node++) {
+            // Each in another batch: one that is damaged everywhere is lost.
+            flipOneBit(firstSegment("rotten", node), 400_000L * (node - 1) + 10_000);
+        }
+
+        assertThat(numbersOf("rotten")).isEqualTo(numbers());
+        for (int node = 1; node <= 3; node++) {
+            var segment = firstSegment("rotten", node);
+            var before = originals.get(node - 1);
+            await(() -> read(segment).equals(before));
+        }
+        var repaired = Pattern.compile("weir_scrub_repaired_ranges_total [1-9]");
+        for (int node = 1; node <= 3; node++) {
+            var meters = cluster.node(node);
+            await(() -> repaired.matcher(meters.scrapeMetrics()).find());
+        }
+    }
+
+    @Test
+    void deletedLogIsRebuiltFromOtherReplicas() throws Exception {
+        fill("gone");
+        int node = leader("gone") % 3 + 1;
+        var log = firstSegment("gone", node).getParent();
+        cluster.stop(node);
+        try (var files = Files.list(log)) {
+            for (var file : files.toList()) {
+                Files.delete(file);
+            }
+        }
+        Files.delete(log);
+
+        cluster.start(node);
+
+        await(() -> isr("gone") == 3);
+        assertThat(numbersOf("gone")).isEqualTo(numbers());
+    }
+
+    @Test
+    void unreadableLogIsQuarantinedAndRebuiltFromOtherReplicas() throws Exception {
+        fill("refused");
+        int node = leader("refused") % 3 + 1;
+        var segment = firstSegment("refused", node);
+        cluster.stop(node);
+        Files.write(segment, new byte[100]);
+
+        cluster.start(node);
+
+        await(() -> isr("refused") == 3);
+        assertThat(Files.size(segment)).isGreaterThan(VALUE_BYTES);
+        try (var entries = Files.list(segment.getParent().getParent())) {
+            assertThat(entries.map(Path::toString)).anyMatch(name -> name.endsWith(".damaged"));
+        }
+    }
+
+    private static void fill(String topic) throws Exception {
+        client.admin()
+                .createTopic(new NewTopic(topic, 1, 3, Map.of("segment.bytes", "1048576")), false);
+        await(() -> isr(topic) == 3);
+        var random = new Random(1);
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            var sent = new ArrayList<CompletableFuture<?>>();
+            for (int i = 0; i < RECORDS; i++) {
+                var value = new byte[VALUE_BYTES];
+                random.nextBytes(value);
+                ByteBuffer.wrap(value).putInt(i);
+                sent.add(producer.send(ProducerRecord.of(topic, null, value)));
+                if (sent.size() == MAX_BATCH_RECORDS) {
+                    for (var one : sent) {
+                        one.get(30, TimeUnit.SECONDS);
+                    }
+                    sent.clear();
+                }
+            }
+        }
+        // On a busy machine one may have fallen behind meanwhile: only now all copies are whole.
+        await(() -> isr(topic) == 3);
+    }
+
+    private static List<Integer> numbers() {
+        return IntStream.range(0, RECORDS).boxed().toList();
+    }
+
+    private static List<Integer> numbersOf(String topic) {
+        var numbers = new ArrayList<Integer>();
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            reader.assign(new TopicPartition(topic, 0), StartPosition.EARLIEST);
+            while (numbers.size() < RECORDS) {
+                var records = reader.poll(TIMEOUT);
+                assertThat(records).as("after " + numbers.size()).isNotEmpty();
+                records.forEach(one -> numbers.add(one.record().value().getInt(0)));
+            }
+        }
+        return numbers;
+    }
+
+    private static int leader(String topic) {
+        return client.admin().describeTopic(topic).partitions().getFirst().leader().orElseThrow();
+    }
+
+    private static int isr(String topic) {
+        return client.admin().describeTopic(topic).partitions().getFirst().isr().size();
+    }
+
+    private static Path firstSegment(String topic, int node) throws IOException {
+        var id =
+                client.admin()
+                        .describeTopic(topic)
+                        .id()
+                        .replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
+        return directory
+                .resolve("node-" + node)
+                .resolve(id + "-0")
+                .resolve("00000000000000000000.log");
+    }
+
+    /// Without the zeros behind the batches, which go when the node comes to it.
+    private static ByteBuffer read(Path file) {
+        try {
+            var bytes = Files.readAllBytes(file);
+            int end = bytes.length;
+            while (end > 0 && bytes[end - 1] == 0) {
+                end--;
+            }
+            return ByteBuffer.wrap(bytes, 0, end);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void flipOneBit(Path path, long position) throws IOException {
+        try (var file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.seek(position);
+            int one = file.read();
+            file.seek(position);
+            file.write(one ^ 4);
+        }
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long endNs = System.nanoTime() + TIMEOUT.toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime()).as("in time").isLessThan(endNs);
+            LockSupport.parkNanos(20_000_000);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.CreateTopicResponse;
+import dev.weir.api.v1.DescribeQuorumRequest;
+import dev.weir.api.v1.GetMetadataRequest;
+import dev.weir.api.v1.ListTopicsRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.RecordSet;
+import dev.weir.api.v1.TopicRef;
+
+import io.grpc.StatusRuntimeException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+
+class ObserverBrokerTest {
+
+    private static final int OBSERVER = 4;
+
+    @TempDir private Path directory;
+
+    @Test
+    void observerServesAndSwitchesVoterWhenOneStops() {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+            cluster.startObserver(OBSERVER, directory);
+
+            // Its admin calls reach the controller, and it carries replicas.
+            var first = create(cluster, "before");
+            assertThat(first.getTopic().getPartitions(0).getIsrList())
+                    .containsExactlyInAnyOrder(1, 2, 3, OBSERVER);
+            append(cluster, "before");
+
+            // The past is a voter's.
+            var metadata = MetadataServiceGrpc.newBlockingStub(cluster.channel(OBSERVER));
+            var earlier =
+                    metadata.getMetadata(
+                            GetMetadataRequest.newBuilder()
+                                    .setAtOffset(first.getMetadataOffset() - 1)
+                                    .build());
+            assertThat(earlier.getImage().getTopicsList()).isEmpty();
+            assertThat(
+                            metadata.describeQuorum(DescribeQuorumRequest.getDefaultInstance())
+                                    .getVotersList())
+                    .hasSize(3);
+
+            // It began with the first voter; with that one gone it goes on with the next.
+            cluster.stop(1);
+            assertThat(createWhileLeadersChange(cluster, "after"))
+                    .isGreaterThan(first.getMetadataOffset());
+            append(cluster, "after");
+            assertThat(cluster.halts()).isEmpty();
+        }
+    }
+
+    /// Whose change was on its way while the controller changed looks whether it was made.
+    ///
+    /// @return a metadata offset at which the topic is there
+    private static long createWhileLeadersChange(ThreeNodeCluster cluster, String name) {
+        while (true) {
+            try {
+                return create(cluster, name).getMetadataOffset();
+            } catch (StatusRuntimeException e) {
+                switch (e.getStatus().getCode()) {
+                    case ALREADY_EXISTS -> {
+                        return MetadataServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))
+                                .listTopics(ListTopicsRequest.getDefaultInstance())
+                                .getMetadataOffset();
+                    }
+                    case ABORTED, UNAVAILABLE -> LockSupport.parkNanos(100_000_000);
+                    default -> throw e;
+                }
+            }
+        }
+    }
+
+    private static CreateTopicResponse create(ThreeNodeCluster cluster, String name) {
+        int replicas = name.equals("before") ? 4 : 3;
+        return AdminServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))
+                .createTopic(
+                        CreateTopicRequest.newBuilder()
+                                .setName(name)
+                                .setPartitions(1)
+                                .setReplicationFactor(replicas)
+                                .build());
+    }
+
+    private static void append(ThreeNodeCluster cluster, String topic) {
+        var record = NewRecord.newBuilder().setValue(ByteString.copyFromUtf8("v"));
+        var appended =
+                ProduceServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))
+                        .append(
+                                AppendRequest.newBuilder()
+                                        .setTopic(TopicRef.newBuilder().setName(topic))
+                                        .setPartition(0)
+                                        .setRecords(RecordSet.newBuilder().addRecords(record))
+                                        .build());
+        assertThat(appended.getReceipts(0).getDurableReplicasList()).hasSizeGreaterThan(2);
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/// Which part of a node may see which.
+///
+/// A *room* is a capability: it decides and carries out, in the product's own words. A *door* is a
+/// protocol: it translates, calls a room, and translates back. No room sees a door, and no door
+/// sees another one.
+class PackageDependenciesTest {
+
+    private static final String NODE = "dev.weir.broker";
+
+    /// A client's protocol, in a row of [#ALLOWED_DEPENDENCIES].
+    private static final String GRPC = "GRPC";
+
+    private static final List<String> GRPC_PACKAGES =
+            List.of("io.grpc", "dev.weir.api.v1", "com.google.rpc");
+
+    /// Each package below `dev.weir.broker`, with all below it, and what it may see of the others.
+    /// The node itself, which puts them together, sees all.
+    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
+            rows(
+                    // Floor.
+                    "config:",
+                    "logging: config",
+                    "metrics:",
+                    "problem:",
+                    // What every capability needs.
+                    "error: config",
+                    "security: error",
+                    "limits: error",
+                    "metadata:",
+                    // Between nodes, gRPC is how they talk, whatever a client speaks.
+                    "net: error security GRPC",
+                    "controller: metadata GRPC",
+                    "lifecycle:",
+                    "dns: metadata",
+                    "replication: limits metrics net GRPC",
+                    "routing: error limits net security GRPC",
+                    // Capabilities.
+                    "produce: error limits metrics routing security",
+                    "fetch: error limits routing security",
+                    "admin: config error limits metadata metrics problem routing security",
+                    "group: error limits metadata routing security",
+                    "resend: error fetch",
+                    "explain: group",
+                    "status: admin error explain group limits metadata metrics problem routing"
+                            + " security",
+                    "health: admin explain group metadata problem security status",
+                    // Doors.
+                    "grpc: admin config error explain fetch group health limits metadata metrics"
+                            + " net problem produce routing security status GRPC",
+                    "console: error fetch limits metadata net resend security GRPC",
+                    "kafka: admin config dns error explain fetch group limits metadata metrics net"
+                            + " produce routing security");
+
+    private static Map<String, Set<String>> rows(String... rows) {
+        return Arrays.stream(rows)
+                .map(row -> row.split(":", -1))
+                .collect(
+                        Collectors.toMap(row -> row[0], row -> Set.of(row[1].strip().split(" +"))));
+    }
+
+    @Test
+    void packagesHaveOnlyAllowedDependencies() {
+        var violations = new HashMap<String, Set<String>>();
+        for (var each : BrokerArchitectureTest.CLASSES) {
+            var packageName = topLevelPackageOf(each);
+            if (packageName.isEmpty()) {
+                continue;
+            }
+            assertThat(ALLOWED_DEPENDENCIES).as("a row for each package").containsKey(packageName);
+            for (var dependency : each.getDirectDependenciesFromSelf()) {
+                var target = dependencyName(dependency.getTargetClass());
+                if (!target.isEmpty()
+                        && !target.equals(packageName)
+                        && !ALLOWED_DEPENDENCIES.get(packageName).contains(target)) {
+                    violations.computeIfAbsent(nameOf(each), _ -> new TreeSet<>()).add(target);
+                }
+            }
+        }
+
+        assertThat(violations).as("classes that see more than their row says, and what").isEmpty();
+    }
+
+    @Test
+    void allowedDependenciesHaveNoCycle() {
+        var remaining = new HashMap<>(ALLOWED_DEPENDENCIES);
+        for (var size = -1; size != remaining.size(); ) {
+            size = remaining.size();
+            var open = new HashSet<>(remaining.keySet());
+            remaining.values().removeIf(target -> target.stream().noneMatch(open::contains));
+        }
+
+        assertThat(remaining.keySet()).isEmpty();
+    }
+
+    private static String nameOf(JavaClass each) {
+        var name = each.getName().substring(NODE.length() + 1);
+        return name.replaceFirst("\\$.*", "");
+    }
+
+    private static String dependencyName(JavaClass targetClass) {
+        var name = targetClass.getPackageName();
+        return GRPC_PACKAGES.stream().anyMatch(name::startsWith)
+                ? GRPC
+                : topLevelPackageOf(targetClass);
+    }
+
+    /// The first package below the node's, or nothing for all others and the node's own.
+    private static String topLevelPackageOf(JavaClass each) {
+        var name = each.getPackageName();
+        return name.startsWith(NODE + ".")
+                ? name.substring(NODE.length() + 1).replaceFirst("\\..*", "")
+                : "";
+    }
+}

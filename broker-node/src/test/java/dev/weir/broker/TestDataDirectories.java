@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.log.checkpoint.BootId;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.disk.Disk;
+import dev.weir.replica.Clocks;
+import dev.weir.replica.storage.DataDirectory;
+import dev.weir.replica.storage.DataDirectoryConfig;
+import dev.weir.replica.storage.DirectoryPorts;
+
+import java.nio.file.Path;
+import java.util.UUID;
+
+/// Data directories on another disk than this machine's.
+public final class TestDataDirectories {
+
+    private TestDataDirectories() {}
+
+    /// Formats a directory.
+    public static void format(Disk disk, Path path, UUID clusterId, int nodeId) {
+        DataDirectory.format(
+                disk,
+                path,
+                path.resolve("metadata"),
+                new LogDirectoryIdentity(clusterId, nodeId, UUID.randomUUID()));
+    }
+
+    /// Opens a directory that is formatted.
+    public static DataDirectory open(
+            DataDirectoryConfig config, Disk disk, DirectoryPorts ports, UUID incarnation) {
+        return DataDirectory.open(
+                config,
+                new DataDirectory.Environment(
+                        disk, BootId.ofThisMachine(), Clocks.SYSTEM, incarnation, ports));
+    }
+}

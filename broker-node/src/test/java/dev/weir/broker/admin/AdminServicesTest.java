@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.admin.ConfigAdminService.Scope;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.TestCallers;
+import dev.weir.broker.security.TopicKey;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.TopicCreated;
+
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/// The room as any door calls it.
+class AdminServicesTest {
+
+    private static final int MAX_PARTITIONS = 10;
+    private static final long COMMITTED_AT = 7;
+
+    @TempDir private Path directory;
+
+    private final List<ControllerCommand> submitted = new ArrayList<>();
+    private final AppliedOffsetTracker followed = new AppliedOffsetTracker();
+    private AdminServices services;
+
+    @BeforeEach
+    void createServices() {
+        var image =
+                ClusterImage.EMPTY.with(
+                        List.of(new TopicCreated(new UUID(1, 1), "__consumer_offsets")));
+        services =
+                AdminServices.of(
+                        new StubController(image),
+                        followed,
+                        new AccessControl(Authorizer.ALLOW_ALL),
+                        new ApiLimits(1, 1, 1, 1, 1, 1, MAX_PARTITIONS, 1),
+                        new EffectiveConfigs(
+                                BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
+                        new LeaderOffsetFetcher(null, new EmptyPartitionRegistry()));
+    }
+
+    @Test
+    void changeCompletesOnceAppliedLocally() {
+        var created =
+                services.topics()
+                        .create(topic("t", 3), TestCallers.ANONYMOUS)
+                        .toCompletableFuture();
+
+        followed.advance(COMMITTED_AT - 1);
+        assertThat(created).isNotDone();
+
+        followed.advance(COMMITTED_AT);
+        assertThat(created.join().metadataOffset()).isEqualTo(COMMITTED_AT);
+        assertThat(created.join().result().name()).isEqualTo("t");
+    }
+
+    @Test
+    void rejectsInvalidRequestsWithoutCallingController() {
+        var caller = TestCallers.ANONYMOUS;
+        var internal = new TopicKey.ByName("__consumer_offsets");
+        var grown = new TopicAdminService.AlterRequest(OptionalInt.of(5), new TreeMap<>(), false);
+
+        assertThat(rejectionReason(() -> services.topics().create(topic("a b", 1), caller)))
+                .isEqualTo(ErrorReason.INVALID_TOPIC_NAME);
+        assertThat(
+                        rejectionReason(
+                                () ->
+                                        services.topics()
+                                                .create(topic("t", MAX_PARTITIONS + 1), caller)))
+                .isEqualTo(ErrorReason.PARTITION_LIMIT);
+        assertThat(rejectionReason(() -> services.topics().alter(internal, grown, caller)))
+                .isEqualTo(ErrorReason.ACL_DENIED);
+        assertThat(rejectionReason(() -> services.topics().delete(internal, caller)))
+                .isEqualTo(ErrorReason.ACL_DENIED);
+        assertThat(rejectionReason(() -> services.configs().describe(new Scope.Broker(9), caller)))
+                .isEqualTo(ErrorReason.UNKNOWN_BROKER);
+        assertThat(
+                        rejectionReason(
+                                () ->
+                                        services.cluster()
+                                                .electLeaders(
+                                                        List.of(), ElectionKind.UNCLEAN, caller)))
+                .isEqualTo(ErrorReason.INVALID_REQUEST);
+        assertThat(submitted).isEmpty();
+    }
+
+    private static TopicAdminService.NewTopic topic(String name, int partitions) {
+        return new TopicAdminService.NewTopic(
+                name, OptionalInt.of(partitions), OptionalInt.empty(), Map.of(), false);
+    }
+
+    private static ErrorReason rejectionReason(ThrowingCallable call) {
+        return catchThrowableOfType(ApiException.class, call).error().reason();
+    }
+
+    /// Carries out every creation.
+    private final class StubController extends StubMetadataSource {
+
+        StubController(ClusterImage image) {
+            super(image);
+        }
+
+        @Override
+        public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
+            submitted.add(command);
+            var ordered = (ControllerCommand.Attributed) command;
+            assertThat(ordered.author().principal()).isEqualTo("anonymous");
+            var createTopic = (ControllerCommand.CreateTopic) ordered.command();
+            return CompletableFuture.completedStage(
+                    new CommandOutcome.Committed(
+                            new CommandResult.TopicCreatedOrAltered(
+                                    createTopic.topicId(), createTopic.name(), 0, List.of()),
+                            COMMITTED_AT));
+        }
+    }
+}

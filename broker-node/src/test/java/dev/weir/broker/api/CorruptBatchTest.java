@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.weir.api.v1.ConsumeResponse;
+import dev.weir.api.v1.ConsumeStart;
+import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.StartPosition;
+import dev.weir.api.v1.Subscription;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/// A group at a stored batch of which a bit has turned: offsets 0 and 1 are sound, 2 to 4 are not,
+/// 5 is.
+@Timeout(60)
+class CorruptBatchTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    private static TestNode node;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        node = TestNode.start(directory, Map.of());
+        var client = new TestApiClient(node.channel());
+        var topic = client.createTopic("rots", 1);
+        client.append(topic, batch("a", "b"));
+        client.append(topic, batch("needle", "c", "d"));
+        // A log that is smaller is read whole when it is opened, and refused.
+        client.append(topic, batch("e".repeat(20_000)));
+        node.restart(() -> flipBitIn("needle", directory.resolve("data")));
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @Test
+    void readOfCorruptBatchReportsNextOffset() {
+        var rejection =
+                rejection(
+                        () ->
+                                new TestApiClient(node.channel())
+                                        .fetch()
+                                        .read(
+                                                ReadRequest.newBuilder()
+                                                        .setTopic(TestApiClient.topic("rots"))
+                                                        .setStart(
+                                                                StartPosition.newBuilder()
+                                                                        .setOffset(2))
+                                                        .build()));
+
+        assertThat(rejection.reason()).isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
+        assertThat(rejection.metadata("offset")).isEqualTo("2");
+        assertThat(rejection.metadata("next_offset")).isEqualTo("5");
+        assertThat(rejection.status().getMessage()).contains("rots-0", "read on at 5");
+    }
+
+    @Test
+    void consumeStreamStopsAtCorruptBatchUnlessSkipping() throws InterruptedException {
+        var start =
+                ConsumeStart.newBuilder()
+                        .setGroup("stub")
+                        .setSubscription(Subscription.newBuilder().addTopics("rots"));
+        var first = new TestConsumeStream(node.channel(), start.build());
+        var delivery = (ConsumeResponse) first.next();
+        assertThat(delivery.getRecordsCount()).isEqualTo(2);
+        first.processed(delivery);
+        assertThat(first.next()).isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
+        assertThat(new TestConsumeStream(node.channel(), start.build()).next())
+                .as("nothing comes twice, and nothing was skipped")
+                .isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
+
+        var skipping = new TestConsumeStream(node.channel(), start.setSkipCorrupt(true).build());
+
+        var rest = (ConsumeResponse) skipping.next();
+        assertThat(rest.getRecords(0).getOffset()).isEqualTo(5);
+        skipping.processed(rest);
+        skipping.end();
+    }
+
+    @Test
+    void consumerStopsAtCorruptBatchUnlessSkipping() {
+        try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
+            try (var consumer = client.consumer(ConsumerConfig.of("java", "rots"))) {
+                assertThat(consumer.poll(TIMEOUT)).hasSize(2);
+                for (int i = 0; i < 2; i++) {
+                    assertThat(
+                                    catchThrowableOfType(
+                                            ClientException.CorruptBatch.class,
+                                            () -> consumer.poll(TIMEOUT)))
+                            .hasMessageContainingAll("rots-0", "offset 2", "--to-offset 5");
+                }
+            }
+            var skipping = ConsumerConfig.builder("java").topics("rots").skipCorrupt().build();
+            try (var consumer = client.consumer(skipping)) {
+                assertThat(consumer.poll(TIMEOUT).getFirst().offset()).isEqualTo(5);
+                assertThat(consumer.skippedBatches()).isEqualTo(1);
+            }
+        }
+    }
+
+    private static void flipBitIn(String value, Path directory) {
+        try (var files = Files.walk(directory)) {
+            for (var path : files.filter(Files::isRegularFile).toList()) {
+                var bytes = Files.readAllBytes(path);
+                int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(value);
+                if (at >= 0) {
+                    bytes[at] ^= 1;
+                    Files.write(path, bytes);
+                    return;
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        throw new AssertionError("no file holds " + List.of(value));
+    }
+}

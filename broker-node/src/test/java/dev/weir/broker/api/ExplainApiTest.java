@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.Acks;
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.ConfigSource;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.DeleteRecordsRequest;
+import dev.weir.api.v1.ExplainPartitionRequest;
+import dev.weir.api.v1.ExplainPartitionResponse;
+import dev.weir.api.v1.ExplainRecordRequest;
+import dev.weir.api.v1.ExplainRecordResponse;
+import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.api.v1.Finding;
+import dev.weir.api.v1.FindingCode;
+import dev.weir.api.v1.RecordsToDelete;
+import dev.weir.api.v1.RelevantConfig;
+import dev.weir.api.v1.StartPosition;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.log.sim.DiskFault;
+import dev.weir.log.sim.DiskOperation;
+import dev.weir.log.sim.SimulatedDisk;
+
+import io.grpc.Channel;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// What a node says when it is asked why.
+@Timeout(60)
+public class ExplainApiTest {
+
+    private static final long TIMEOUT_SECONDS = 20;
+
+    @TempDir private Path directory;
+
+    @Test
+    void explainsRecordWithBatchButWithoutPayload() {
+        try (var node = TestNode.start(directory, Map.of())) {
+            var client = new TestApiClient(node.channel());
+            var topic = client.createTopic("t", 1);
+            client.append(topic, TestApiClient.sequenced(77, 0, 0, "secret", "b"));
+
+            var existing = record(node.channel(), topic, 1);
+            var beyond = record(node.channel(), topic, 9);
+            var partition = partition(node.channel(), topic);
+
+            assertThat(codes(existing.getFindingsList()))
+                    .containsExactly(FindingCode.FINDING_CODE_RECORD_READABLE);
+            assertThat(existing.getBatch().getLastOffset()).isEqualTo(1);
+            assertThat(existing.getBatch().getProducerId()).isEqualTo(77);
+            assertThat(existing.hasTimestampMs()).isTrue();
+            assertThat(existing.toByteString().toStringUtf8()).doesNotContain("secret");
+            assertThat(codes(beyond.getFindingsList()))
+                    .containsExactly(FindingCode.FINDING_CODE_RECORD_NOT_WRITTEN);
+            assertThat(beyond.getFindings(0).getOffset()).isEqualTo(2);
+            assertThat(beyond.hasBatch()).isFalse();
+            assertThat(codes(partition.getFindingsList()))
+                    .containsExactly(FindingCode.FINDING_CODE_HEALTHY);
+            assertThat(partition.getReplicas(0).getDurableEndOffset()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void explainsDeletedRecordWhoseSegmentStillExists() {
+        try (var node = TestNode.start(directory, Map.of())) {
+            var client = new TestApiClient(node.channel());
+            var topic = client.createTopic("t", 1);
+            client.append(topic, batch("a"));
+            client.append(topic, batch("b"));
+            client.admin()
+                    .deleteRecords(
+                            DeleteRecordsRequest.newBuilder()
+                                    .addPartitions(
+                                            RecordsToDelete.newBuilder()
+                                                    .setTopic(topic)
+                                                    .setBefore(
+                                                            StartPosition.newBuilder()
+                                                                    .setOffset(1)))
+                                    .build());
+
+            assertThat(codes(record(node.channel(), topic, 0).getFindingsList()))
+                    .containsExactly(FindingCode.FINDING_CODE_RECORD_DELETED);
+            assertThat(codes(record(node.channel(), topic, 1).getFindingsList()))
+                    .containsExactly(FindingCode.FINDING_CODE_RECORD_READABLE);
+        }
+    }
+
+    @Test
+    void recordRemovedByRetentionNamesConfigAndSource() {
+        try (var node =
+                TestNode.start(directory, Map.of("log.retention.check.interval.ms", "100"))) {
+            var client = new TestApiClient(node.channel());
+            var topic = TestApiClient.topic("short");
+            client.admin()
+                    .createTopic(
+                            CreateTopicRequest.newBuilder()
+                                    .setName("short")
+                                    .setPartitions(1)
+                                    .putConfigs("retention.ms", "1")
+                                    .build());
+            client.append(topic, batch("a"));
+            Finding finding;
+            while ((finding = record(node.channel(), topic, 0).getFindings(0)).getCode()
+                    != FindingCode.FINDING_CODE_RECORD_REMOVED) {
+                LockSupport.parkNanos(1_000_000);
+            }
+
+            assertThat(finding.getConfigsList())
+                    .containsExactly(
+                            RelevantConfig.newBuilder()
+                                    .setName("retention.ms")
+                                    .setValue("1")
+                                    .setSource(ConfigSource.CONFIG_SOURCE_TOPIC)
+                                    .build());
+        }
+    }
+
+    @Test
+    void reportsHighWatermarkHeldBackByHungDisk() {
+        var disk = new SimulatedDisk();
+        var resume = new CountDownLatch(1);
+        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+            var client = new TestApiClient(node.channel());
+            var topic = client.createTopic("hangs", 1);
+            client.append(topic, batch("a"));
+            hangOnFlush(disk, resume);
+            try {
+                append(client, topic);
+                while (isHealthy(partition(node.channel(), topic))) {
+                    LockSupport.parkNanos(10_000_000);
+                }
+
+                var finding = partition(node.channel(), topic).getFindings(0);
+
+                assertThat(finding.getCode())
+                        .isEqualTo(FindingCode.FINDING_CODE_HIGH_WATERMARK_HELD_BACK);
+                assertThat(finding.getNodesList()).containsExactly(1);
+                assertThat(finding.getRecords()).isEqualTo(1);
+                assertThat(finding.getDurationMs()).isGreaterThanOrEqualTo(500);
+            } finally {
+                resume.countDown();
+            }
+        }
+    }
+
+    @Test
+    void rejectsUnknownTopicPartitionAndNegativeOffset() {
+        try (var node = TestNode.start(directory, Map.of())) {
+            var topic = new TestApiClient(node.channel()).createTopic("t", 1);
+
+            var noTopic = rejection(() -> partition(node.channel(), TestApiClient.topic("none")));
+            var noPartition =
+                    rejection(
+                            () ->
+                                    stub(node.channel())
+                                            .explainPartition(
+                                                    ExplainPartitionRequest.newBuilder()
+                                                            .setTopic(topic)
+                                                            .setPartition(1)
+                                                            .build()));
+            var noOffset = rejection(() -> record(node.channel(), topic, -1));
+
+            assertThat(noTopic.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
+            assertThat(noPartition.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
+            assertThat(noOffset.reason()).isEqualTo(ErrorReason.INVALID_REQUEST);
+        }
+    }
+
+    @Test
+    void everyFindingCodeHasProtoEquivalent() {
+        for (var code : dev.weir.broker.explain.core.FindingCode.values()) {
+            assertThat(FindingCode.valueOf("FINDING_CODE_" + code)).isNotNull();
+        }
+        // And UNSPECIFIED, and UNRECOGNIZED.
+        assertThat(FindingCode.values())
+                .hasSize(dev.weir.broker.explain.core.FindingCode.values().length + 2);
+    }
+
+    private static boolean isHealthy(ExplainPartitionResponse response) {
+        return response.getFindings(0).getCode() == FindingCode.FINDING_CODE_HEALTHY;
+    }
+
+    private static void append(TestApiClient client, TopicRef topic) {
+        client.produce()
+                .append(
+                        AppendRequest.newBuilder()
+                                .setTopic(topic)
+                                .setPartition(0)
+                                .setAcks(Acks.ACKS_LEADER)
+                                .setRecordBatch(ByteString.copyFrom(batch("b")))
+                                .build());
+    }
+
+    /// The next flush of a log, and all that the disk is asked after it, wait for `goesOn`.
+    private static void hangOnFlush(SimulatedDisk disk, CountDownLatch resume) {
+        disk.inject(
+                operation -> {
+                    if (operation.kind() == DiskOperation.Kind.FLUSH
+                            && operation.path().toString().endsWith(".log")) {
+                        try {
+                            resume.await(2 * TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                        } catch (InterruptedException e) {
+                            throw new AssertionError(e);
+                        }
+                    }
+                    return new DiskFault.None();
+                });
+    }
+
+    static ExplainPartitionResponse partition(Channel channel, TopicRef topic) {
+        return stub(channel)
+                .explainPartition(ExplainPartitionRequest.newBuilder().setTopic(topic).build());
+    }
+
+    static ExplainRecordResponse record(Channel channel, TopicRef topic, long offset) {
+        return stub(channel)
+                .explainRecord(
+                        ExplainRecordRequest.newBuilder()
+                                .setTopic(topic)
+                                .setOffset(offset)
+                                .build());
+    }
+
+    private static ExplainServiceGrpc.ExplainServiceBlockingStub stub(Channel channel) {
+        return ExplainServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    public static List<FindingCode> codes(List<Finding> findings) {
+        return findings.stream().map(Finding::getCode).toList();
+    }
+}

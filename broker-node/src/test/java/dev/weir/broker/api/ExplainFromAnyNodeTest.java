@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.broker.api.ExplainApiTest.codes;
+import static dev.weir.broker.api.ExplainApiTest.partition;
+import static dev.weir.broker.api.ExplainApiTest.record;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.Acks;
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.FindingCode;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.ThreeNodeCluster;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+
+/// Three real nodes, of which one is stopped: whichever of the others is asked, it says why.
+class ExplainFromAnyNodeTest {
+
+    @Test
+    @Timeout(120)
+    void anyNodeExplainsStoppedReplicaAndUncommittedRecord(@TempDir Path directory) {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+            // Given: a topic that needs all three, and one that each node has a partition of.
+            var topic = create(cluster, "all", 3);
+            var alone = create(cluster, "alone", 1);
+            int lost = partition(cluster.channel(1), alone).getPartition().getLeader();
+            int one = lost % 3 + 1;
+            int other = one % 3 + 1;
+
+            // When
+            cluster.stop(lost);
+            append(cluster, one, topic);
+            for (int node : new int[] {one, other}) {
+                while (!isBelowMinimum(cluster, node, topic)) {
+                    LockSupport.parkNanos(10_000_000);
+                }
+            }
+
+            // Then
+            for (int node : new int[] {one, other}) {
+                var channel = cluster.channel(node);
+                var explained = partition(channel, topic);
+                assertThat(codes(explained.getFindingsList()))
+                        .containsExactly(
+                                FindingCode.FINDING_CODE_NOT_ENOUGH_REPLICAS,
+                                FindingCode.FINDING_CODE_REPLICA_STOPPED);
+                assertThat(explained.getFindingsList())
+                        .allSatisfy(f -> assertThat(f.getNodesList()).containsExactly(lost));
+                assertThat(explained.getNodeId())
+                        .as("the leader judges")
+                        .isEqualTo(explained.getPartition().getLeader());
+
+                var waiting = record(channel, topic, 0);
+                assertThat(waiting.getFindings(0).getCode())
+                        .isEqualTo(FindingCode.FINDING_CODE_RECORD_NOT_COMMITTED);
+                assertThat(waiting.getFindings(0).getNodesList()).containsExactly(lost);
+
+                assertThat(codes(partition(channel, alone).getFindingsList()))
+                        .containsExactly(
+                                FindingCode.FINDING_CODE_NO_LEADER_ONE_NEEDED,
+                                FindingCode.FINDING_CODE_REPLICA_STOPPED);
+            }
+        }
+    }
+
+    private static boolean isBelowMinimum(ThreeNodeCluster cluster, int node, TopicRef topic) {
+        return codes(partition(cluster.channel(node), topic).getFindingsList())
+                .contains(FindingCode.FINDING_CODE_NOT_ENOUGH_REPLICAS);
+    }
+
+    private static TopicRef create(ThreeNodeCluster cluster, String name, int replicas) {
+        new TestApiClient(cluster.channel(1))
+                .admin()
+                .createTopic(
+                        CreateTopicRequest.newBuilder()
+                                .setName(name)
+                                .setPartitions(1)
+                                .setReplicationFactor(replicas)
+                                .putConfigs("min.insync.replicas", "3")
+                                .build());
+        return TestApiClient.topic(name);
+    }
+
+    private static void append(ThreeNodeCluster cluster, int node, TopicRef topic) {
+        new TestApiClient(cluster.channel(node))
+                .produce()
+                .append(
+                        AppendRequest.newBuilder()
+                                .setTopic(topic)
+                                .setPartition(0)
+                                .setAcks(Acks.ACKS_LEADER)
+                                .setRecordBatch(ByteString.copyFrom(TestApiClient.batch("waits")))
+                                .build());
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.AssignedPartition;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.DeleteGroupRequest;
+import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.net.ApiErrorMapper;
+
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
+
+/// What members and callers of groups are told when it cannot be done.
+class GroupApiErrorsTest {
+
+    private static TestNode node;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        node = TestNode.start(directory, Map.of());
+        AdminServiceGrpc.newBlockingStub(node.channel())
+                .createTopic(CreateTopicRequest.newBuilder().setName("t").setPartitions(2).build());
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @Test
+    void secondStreamOfMemberEndsFirst() {
+        var first = new TestGroupMember(node.channel(), TestGroupMember.of("moved", "t").build());
+        var memberId = first.awaitPartitions(2).getMemberId();
+
+        var again =
+                new TestGroupMember(
+                        node.channel(),
+                        TestGroupMember.of("moved", "t").setMemberId(memberId).build());
+
+        again.awaitPartitions(2);
+        assertThat(first.awaitError()).isEqualTo(ErrorReason.MEMBER_MOVED);
+    }
+
+    @Test
+    void memberThatDoesNotRevokeIsRemoved() {
+        var stubborn =
+                new TestGroupMember(
+                        node.channel(),
+                        TestGroupMember.of("stubborn", "t").setRebalanceTimeoutMs(200).build(),
+                        false);
+        var memberId = stubborn.awaitPartitions(2).getMemberId();
+
+        var other =
+                new TestGroupMember(node.channel(), TestGroupMember.of("stubborn", "t").build());
+
+        assertThat(stubborn.awaitError()).isEqualTo(ErrorReason.REBALANCE_TIMED_OUT);
+        other.awaitPartitions(2);
+        var late =
+                new TestGroupMember(
+                        node.channel(),
+                        TestGroupMember.of("stubborn", "t").setMemberId(memberId).build());
+        assertThat(late.awaitError()).isEqualTo(ErrorReason.UNKNOWN_MEMBER);
+    }
+
+    @Test
+    void rejectsCommitForUnassignedPartition() {
+        var member = new TestGroupMember(node.channel(), TestGroupMember.of("fenced", "t").build());
+        var assignment = member.awaitPartitions(2);
+        var missing = AssignedPartition.newBuilder(assignment.getPartitions(0)).setPartition(7);
+
+        var response = member.commit(assignment.getMemberEpoch(), missing.build(), 5);
+
+        var error = ApiErrorMapper.toError(response.getError());
+        assertThat(error.reason()).isEqualTo(ErrorReason.FENCED_MEMBER_EPOCH);
+        assertThat(error.metadata()).containsEntry("rejected_partitions", "t-7");
+    }
+
+    @Test
+    void rejectsDuplicateInstanceId() {
+        var membership = TestGroupMember.of("static", "t").setInstanceId("a").build();
+        new TestGroupMember(node.channel(), membership).awaitPartitions(2);
+
+        assertThat(new TestGroupMember(node.channel(), membership).awaitError())
+                .isEqualTo(ErrorReason.INSTANCE_ID_IN_USE);
+    }
+
+    @Test
+    void rejectsDeletionOfNonEmptyOrUnknownGroup() {
+        new TestGroupMember(node.channel(), TestGroupMember.of("busy", "t").build())
+                .awaitPartitions(2);
+
+        assertThat(deleteError("busy")).isEqualTo(ErrorReason.GROUP_NOT_EMPTY);
+        assertThat(deleteError("nobody")).isEqualTo(ErrorReason.UNKNOWN_GROUP);
+    }
+
+    private static ErrorReason deleteError(String group) {
+        var rejection = new ErrorReason[1];
+        assertThatThrownBy(
+                        () ->
+                                GroupServiceGrpc.newBlockingStub(node.channel())
+                                        .deleteGroup(
+                                                DeleteGroupRequest.newBuilder()
+                                                        .setGroup(group)
+                                                        .build()))
+                .isInstanceOfSatisfying(
+                        StatusRuntimeException.class,
+                        refused ->
+                                rejection[0] =
+                                        ApiErrorMapper.toError(StatusProto.fromThrowable(refused))
+                                                .reason());
+        return rejection[0];
+    }
+}

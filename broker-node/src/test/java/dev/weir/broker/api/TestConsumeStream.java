@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.api.v1.ConsumeRequest;
+import dev.weir.api.v1.ConsumeResponse;
+import dev.weir.api.v1.ConsumeStart;
+import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.broker.net.ApiErrorMapper;
+
+import io.grpc.Channel;
+import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.StreamObserver;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/// A `Consume` stream as a program has it. Reads what comes; says that it is processed when it is
+/// told to.
+final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
+
+    final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+    private final StreamObserver<ConsumeRequest> requests;
+
+    TestConsumeStream(Channel channel, ConsumeStart start) {
+        requests = GroupServiceGrpc.newStub(channel).consume(this);
+        requests.onNext(ConsumeRequest.newBuilder().setStart(start).build());
+    }
+
+    @Override
+    public void onNext(ConsumeResponse delivery) {
+        received.add(delivery);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+        var status = StatusProto.fromThrowable(failure);
+        received.add(status == null ? failure : ApiErrorMapper.toError(status).reason());
+    }
+
+    @Override
+    public void onCompleted() {
+        received.add("completed");
+    }
+
+    Object next() throws InterruptedException {
+        var next = received.poll(20, TimeUnit.SECONDS);
+        assertThat(next).isNotNull();
+        return next;
+    }
+
+    void processed(ConsumeResponse delivery) {
+        requests.onNext(ConsumeRequest.newBuilder().setProcessed(delivery.getDeliveryId()).build());
+    }
+
+    /// Takes deliveries until so many different values were seen.
+    Set<String> values(int count) throws InterruptedException {
+        var values = new HashSet<String>();
+        while (values.size() < count) {
+            var delivery = (ConsumeResponse) next();
+            delivery.getRecordsList().forEach(r -> values.add(r.getValue().toStringUtf8()));
+            processed(delivery);
+        }
+        return values;
+    }
+
+    void end() throws InterruptedException {
+        requests.onCompleted();
+        var last = next();
+        while (last instanceof ConsumeResponse) {
+            last = next();
+        }
+        assertThat(last).isEqualTo("completed");
+    }
+}

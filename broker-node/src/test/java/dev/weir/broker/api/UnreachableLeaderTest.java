@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.api.v1.ExplainGroupRequest;
+import dev.weir.api.v1.ExplainPartitionRequest;
+import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.api.v1.ExplainServiceGrpc.ExplainServiceBlockingStub;
+import dev.weir.api.v1.FindingCode;
+import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.FrozenMetadataSource;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.group.GroupRouter;
+import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.grpc.CallerInterceptor;
+import dev.weir.broker.grpc.admin.ExplainContext;
+import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
+import dev.weir.broker.grpc.admin.MetadataContext;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/// A node whose metadata name a leader that it does not reach, and no controller.
+class UnreachableLeaderTest {
+
+    private static final int SELF = 1;
+    private static final int LEADER = 2;
+
+    @TempDir private Path directory;
+
+    @Test
+    void explainsUnresponsiveLeaderAndMissingController() throws IOException {
+        var response =
+                call(
+                        node ->
+                                node.explainPartition(
+                                        ExplainPartitionRequest.newBuilder()
+                                                .setTopic(TestApiClient.topic("t"))
+                                                .build()));
+
+        assertThat(ExplainApiTest.codes(response.getFindingsList()))
+                .containsExactly(
+                        FindingCode.FINDING_CODE_NO_CONTROLLER,
+                        FindingCode.FINDING_CODE_LEADER_UNRESPONSIVE);
+        assertThat(response.getFindings(1).getNodesList()).containsExactly(LEADER);
+        assertThat(response.getNodeId()).isEqualTo(SELF);
+        assertThat(response.getPartition().hasHighWatermark()).isFalse();
+    }
+
+    @Test
+    void explainsUnresponsiveGroupCoordinator() throws IOException {
+        var response =
+                call(
+                        node ->
+                                node.explainGroup(
+                                        ExplainGroupRequest.newBuilder().setGroup("g").build()));
+
+        assertThat(ExplainApiTest.codes(response.getFindingsList()))
+                .containsExactly(FindingCode.FINDING_CODE_GROUP_COORDINATOR_UNRESPONSIVE);
+        assertThat(response.getFindings(0).getCommand())
+                .isEqualTo("weir explain partition __consumer_offsets 0");
+        assertThat(response.hasGroup()).isFalse();
+    }
+
+    private <T> T call(Function<ExplainServiceBlockingStub, T> request) throws IOException {
+        var name = "silent-" + UUID.randomUUID();
+        var state = new NodeReadiness();
+        state.advance(NodeReadiness.Stage.READY);
+        var source = new FrozenMetadataSource(image());
+        try (var timers = new StreamTimer();
+                var groups =
+                        new GroupCoordinator(
+                                SELF,
+                                source,
+                                new EmptyPartitionRegistry(),
+                                new GroupSettings(1, 1, 1, 1),
+                                new GroupMemoryBudget(1 << 20),
+                                () -> true)) {
+            var server =
+                    InProcessServerBuilder.forName(name)
+                            .intercept(new CallerInterceptor(state, false))
+                            .addService(
+                                    new ExplainGrpcHandler(
+                                            context(source, groups, timers),
+                                            _ -> new CompletableFuture<>()))
+                            .build()
+                            .start();
+            var channel = InProcessChannelBuilder.forName(name).build();
+            try {
+                return request.apply(
+                        ExplainServiceGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(10, TimeUnit.SECONDS));
+            } finally {
+                channel.shutdownNow();
+                server.shutdownNow();
+            }
+        }
+    }
+
+    private ExplainContext context(
+            FrozenMetadataSource source, GroupCoordinator groups, StreamTimer timers) {
+        var access = new AccessControl(Authorizer.ALLOW_ALL);
+        var router = new PartitionRouter(SELF, source::image, new EmptyPartitionRegistry(), access);
+        var metadata =
+                new MetadataContext(
+                        source,
+                        new EmptyPartitionRegistry(),
+                        new AppliedOffsetTracker(),
+                        access,
+                        new EffectiveConfigs(
+                                BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
+                        new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
+                        ForkJoinPool.commonPool(),
+                        ForkJoinPool.commonPool(),
+                        new OpenStreamRegistry(),
+                        RequestMeters.NONE);
+        var forwarding =
+                new ForwardingResources(
+                        SELF, router::leader, PeerChannels.NONE, timers, new FetchMemory(1 << 20));
+        return new ExplainContext(
+                SELF,
+                metadata,
+                router,
+                forwarding,
+                new GroupRouter(groups, source, forwarding, access),
+                () -> 0,
+                () -> "");
+    }
+
+    private static ClusterImage image() {
+        var topic = new UUID(1, 1);
+        var state =
+                new PartitionState(
+                        List.of(LEADER),
+                        List.of(new UUID(9, LEADER)),
+                        List.of(LEADER),
+                        List.of(),
+                        List.of(),
+                        OptionalInt.of(LEADER),
+                        0,
+                        0,
+                        false,
+                        DeletionBoundary.NONE);
+        var groups = new UUID(1, 2);
+        return ClusterImage.EMPTY.with(
+                List.of(
+                        new TopicCreated(topic, "t"),
+                        new PartitionCreated(topic, 0, state),
+                        new TopicCreated(groups, OffsetsTopic.NAME),
+                        new PartitionCreated(groups, 0, state)));
+    }
+}

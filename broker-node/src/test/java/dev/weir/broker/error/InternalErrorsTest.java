@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.error;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.GetServerInfoResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.ProduceRequest;
+import dev.weir.api.v1.Receipt;
+import dev.weir.api.v1.RecordPosition;
+import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.api.TestApiClient;
+import dev.weir.broker.grpc.CallerInterceptor;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
+import dev.weir.broker.grpc.produce.ProduceResponseCallback;
+import dev.weir.broker.grpc.produce.RecordSetEncoder;
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.TestCallers;
+import dev.weir.metadata.image.ClusterImage;
+
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+class InternalErrorsTest {
+
+    @Test
+    void jvmErrorFailsProduceRequestAndReleasesBytes() {
+        var access =
+                new AccessControl(
+                        (_, _) -> {
+                            throw new UnsatisfiedLinkError("a library that cannot be loaded");
+                        });
+        var router =
+                new PartitionRouter(
+                        1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
+        var senders = new ProduceService(router, null, RequestMeters.NONE);
+        var encoder = new RecordSetEncoder(_ -> 1 << 20, System::currentTimeMillis);
+        var requests = new ProduceRequestDispatcher(senders, encoder, RequestMeters.NONE);
+        var received = new ArrayList<String>();
+
+        requests.produce(
+                ProduceRequest.newBuilder().setTopic(TestApiClient.topic("t")).build(),
+                senders.openSession(TestCallers.node()),
+                RequestContext.NO_DEADLINE,
+                new ProduceResponseCallback() {
+                    @Override
+                    public void onBytesReleased() {
+                        received.add("released");
+                    }
+
+                    @Override
+                    public void onAccepted(List<Receipt> receipts, List<RecordPosition> positions) {
+                        received.add("accepted");
+                    }
+
+                    @Override
+                    public void onRejected(ApiError error) {
+                        received.add(error.reason().name());
+                    }
+                });
+
+        assertThat(received).containsExactlyInAnyOrder("released", "INTERNAL_ERROR");
+    }
+
+    @Test
+    void jvmErrorFailsUnaryCallWithInternalError() throws IOException {
+        var calls = new UnaryCallExecutor("metadata", Runnable::run, RequestMeters.NONE);
+        var name = UUID.randomUUID().toString();
+        var state = new NodeReadiness();
+        state.advance(NodeReadiness.Stage.READY);
+        var server =
+                InProcessServerBuilder.forName(name)
+                        .intercept(new CallerInterceptor(state, false))
+                        .addService(
+                                new MetadataServiceGrpc.MetadataServiceImplBase() {
+                                    @Override
+                                    public void getServerInfo(
+                                            GetServerInfoRequest request,
+                                            StreamObserver<GetServerInfoResponse> response) {
+                                        calls.execute(
+                                                response,
+                                                _ -> {
+                                                    throw new UnsatisfiedLinkError("a library");
+                                                });
+                                    }
+                                })
+                        .build()
+                        .start();
+        var channel = InProcessChannelBuilder.forName(name).build();
+        try {
+            var stub = MetadataServiceGrpc.newBlockingStub(channel);
+            var rejection =
+                    TestApiClient.rejection(
+                            () -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance()));
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.INTERNAL_ERROR);
+        } finally {
+            channel.shutdownNow();
+            server.shutdownNow();
+        }
+    }
+}

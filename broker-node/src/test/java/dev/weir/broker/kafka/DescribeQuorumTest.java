@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.api.v1.DescribeQuorumRequest;
+import dev.weir.api.v1.DescribeQuorumResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.kafka.KafkaApi;
+
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/// `DescribeQuorum` on three voters and one observer. The later tests stop nodes.
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class DescribeQuorumTest {
+
+    private static final int OBSERVER = 4;
+
+    @TempDir private static Path directory;
+
+    private static ThreeNodeCluster cluster;
+
+    @BeforeAll
+    static void start() {
+        cluster = ThreeNodeCluster.start(directory, Map.of("shutdown.drain.ms", "500"));
+        cluster.startObserver(OBSERVER, directory);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    @Order(1)
+    void everyNodeReportsNoLagForAnIdleQuorum() {
+        for (int node : List.of(1, 2, 3, OBSERVER)) {
+            eventually(() -> assertNoLag(node));
+        }
+    }
+
+    private static void assertNoLag(int node) {
+        var log = log(node);
+        assertThat(log.currentVoters())
+                .extracting(ReplicaState::replicaId)
+                .containsExactly(1, 2, 3);
+        assertThat(log.observers()).extracting(ReplicaState::replicaId).containsExactly(OBSERVER);
+        assertThat(Stream.concat(log.currentVoters().stream(), log.observers().stream()))
+                .allSatisfy(
+                        replica -> {
+                            assertThat(replica.logEndOffset())
+                                    .isPositive()
+                                    .isEqualTo(log.highWatermark());
+                            assertThat(replica.lastCaughtUpTimestamp())
+                                    .isBetween(1L, System.currentTimeMillis());
+                        });
+        var quorum = grpc(node);
+        assertThat(quorum.getVotersList())
+                .allMatch(voter -> voter.getMatchIndex() == log.highWatermark() - 1);
+        assertThat(quorum.getObserversList())
+                .singleElement()
+                .matches(each -> each.getMatchIndex() == log.highWatermark() - 1);
+    }
+
+    @Test
+    @Order(2)
+    void stoppedVoterLagsByWhatItMissed() {
+        int leader = log(OBSERVER).leaderId();
+        int stopped = leader % 3 + 1;
+        long endBeforeStop = endOffset(log(OBSERVER), stopped);
+        cluster.stop(stopped);
+        long endAtStop = endOffset(log(OBSERVER), leader);
+        cluster.createTopic("missed", 1);
+
+        var log = log(OBSERVER);
+
+        assertThat(endOffset(log, stopped)).isBetween(endBeforeStop, endAtStop);
+        assertThat(endOffset(log, leader)).isGreaterThan(endAtStop);
+        assertThat(log.currentVoters().get(stopped - 1).lastCaughtUpTimestamp()).isEqualTo(-1);
+    }
+
+    @Test
+    @Order(3)
+    void withoutALeaderKafkaGetsATimeoutAndGrpcTheLocalView() {
+        cluster.stop(log(OBSERVER).leaderId());
+
+        eventually(
+                () ->
+                        assertThat(kafka(OBSERVER).errorCode())
+                                .isEqualTo(Errors.REQUEST_TIMED_OUT.code()));
+        assertThat(grpc(OBSERVER).getVotersList())
+                .hasSize(3)
+                .noneMatch(voter -> voter.hasMatchIndex());
+    }
+
+    /// Repeats assertions until they hold, for at most 60 seconds.
+    private static void eventually(Runnable assertions) {
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (true) {
+            try {
+                assertions.run();
+                return;
+            } catch (AssertionError e) {
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    throw e;
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+            }
+        }
+    }
+
+    private static long endOffset(PartitionData log, int voter) {
+        return log.currentVoters().get(voter - 1).logEndOffset();
+    }
+
+    private static PartitionData log(int node) {
+        var response = kafka(node);
+        assertThat(response.errorCode()).isZero();
+        return response.topics().getFirst().partitions().getFirst();
+    }
+
+    private static DescribeQuorumResponseData kafka(int node) {
+        var request =
+                new DescribeQuorumRequestData()
+                        .setTopics(
+                                List.of(
+                                        new DescribeQuorumRequestData.TopicData()
+                                                .setTopicName("__cluster_metadata")
+                                                .setPartitions(
+                                                        List.of(
+                                                                new DescribeQuorumRequestData
+                                                                        .PartitionData()))));
+        try (var client = new RawKafkaClient(cluster.node(node).port())) {
+            return client.call(
+                    KafkaApi.DESCRIBE_QUORUM, 2, request, new DescribeQuorumResponseData());
+        }
+    }
+
+    private static DescribeQuorumResponse grpc(int node) {
+        return MetadataServiceGrpc.newBlockingStub(cluster.channel(node))
+                .describeQuorum(DescribeQuorumRequest.getDefaultInstance());
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.GeneratedDocChecker;
+import dev.weir.broker.TestNode;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.kafka.KafkaFrameCodec;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/// `docs/kafka.md` lists the requests that a node says it answers.
+class KafkaApiDocTest {
+
+    private static final String TABLE = "<!-- A test writes this table. -->\n";
+
+    @TempDir private Path directory;
+
+    @Test
+    void docListsSupportedApisAndVersions() throws IOException {
+        var page = Files.readString(Path.of("..", "docs", "kafka.md"));
+        assertThat(page).contains(TABLE);
+        var prefix = page.substring(0, page.indexOf(TABLE) + TABLE.length());
+        var table = new StringBuilder("\n| request | key | versions |\n|---|---:|---|\n");
+        try (var node = TestNode.start(directory, Map.of())) {
+            for (var api : versions(node.node().port()).apiKeys()) {
+                table.append(
+                        "| %s | %d | %d to %d |%n"
+                                .formatted(
+                                        KafkaApiNames.of(KafkaApi.find(api.apiKey()).orElseThrow()),
+                                        api.apiKey(),
+                                        api.minVersion(),
+                                        api.maxVersion()));
+            }
+        }
+
+        GeneratedDocChecker.check("kafka.md", prefix + table);
+    }
+
+    private static ApiVersionsResponseData versions(int port) throws IOException {
+        short version = 3;
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            var request =
+                    new ApiVersionsRequestData()
+                            .setClientSoftwareName("test")
+                            .setClientSoftwareVersion("1");
+            for (var part :
+                    KafkaFrameCodec.encodeRequest(
+                            ByteBufAllocator.DEFAULT,
+                            KafkaApi.API_VERSIONS,
+                            version,
+                            1,
+                            "test",
+                            request)) {
+                write(part, socket);
+            }
+            var in = new DataInputStream(socket.getInputStream());
+            var answer = new byte[in.readInt()];
+            in.readFully(answer);
+            var response = new ApiVersionsResponseData();
+            KafkaFrameCodec.decodeResponse(
+                    ByteBuffer.wrap(answer), KafkaApi.API_VERSIONS, version, response);
+            return response;
+        }
+    }
+
+    private static void write(ByteBuf part, Socket socket) throws IOException {
+        part.readBytes(socket.getOutputStream(), part.readableBytes());
+        part.release();
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestNode;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.Logger;
+
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+/// Programs keep their Kafka client for years. The build fetches some of those that are in use,
+/// each for what it does differently: the oldest that Kafka 4 serves, and one that ends itself over
+/// answers that those before and after it take.
+class KafkaClientVersionsTest {
+
+    @TempDir private static Path directory;
+
+    private static TestNode node;
+
+    @BeforeAll
+    static void start() {
+        node = TestNode.start(directory, Map.of());
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2.1.1", "3.7.2"})
+    void createsTopicProducesAndConsumesInGroup(String version) throws Exception {
+        var client = Path.of("target/kafka-clients", "kafka-clients-" + version + ".jar");
+        URL[] classes = {
+            client.toUri().toURL(),
+            locationOf(KafkaSmokeApplication.class),
+            locationOf(Logger.class)
+        };
+
+        try (var isolated = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader())) {
+            var thread = Thread.currentThread();
+            var before = thread.getContextClassLoader();
+            thread.setContextClassLoader(isolated);
+            try {
+                @SuppressWarnings("unchecked")
+                var program =
+                        (UnaryOperator<String>)
+                                isolated.loadClass(KafkaSmokeApplication.class.getName())
+                                        .getConstructor()
+                                        .newInstance();
+                assertThat(program.apply("127.0.0.1:" + node.node().port()))
+                        .isEqualTo("200 read, 200 committed");
+            } finally {
+                thread.setContextClassLoader(before);
+            }
+        }
+    }
+
+    private static URL locationOf(Class<?> type) throws Exception {
+        return URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString())
+                .toURL();
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import org.apache.kafka.clients.admin.AdminClient;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.function.UnaryOperator;
+
+/// What an ordinary program does, in words that every version of Kafka's client has.
+public final class KafkaSmokeApplication implements UnaryOperator<String> {
+
+    private static final int RECORDS = 200;
+    private static final String NAME = "program";
+    private static final long TIMEOUT_NS = 30_000_000_000L;
+
+    /// @param bootstrap the cluster's address
+    /// @return what it read and committed
+    @Override
+    public String apply(String bootstrap) {
+        Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap);
+        try (var admin = AdminClient.create(settings)) {
+            admin.createTopics(List.of(new NewTopic(NAME, 3, (short) 1))).all().get();
+            write(bootstrap);
+            var read = read(bootstrap);
+            var committed =
+                    admin
+                            .listConsumerGroupOffsets(NAME)
+                            .partitionsToOffsetAndMetadata()
+                            .get()
+                            .values()
+                            .stream()
+                            .mapToLong(OffsetAndMetadata::offset)
+                            .sum();
+            admin.deleteConsumerGroups(List.of(NAME)).all().get();
+            admin.deleteTopics(List.of(NAME)).all().get();
+            return read + " read, " + committed + " committed";
+        } catch (ExecutionException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static void write(String bootstrap) {
+        Map<String, Object> settings =
+                Map.of(
+                        "bootstrap.servers",
+                        bootstrap,
+                        "enable.idempotence",
+                        true,
+                        "compression.type",
+                        "gzip");
+        var strings = new StringSerializer();
+        try (var producer = new KafkaProducer<>(settings, strings, strings)) {
+            for (int i = 0; i < RECORDS; i++) {
+                producer.send(new ProducerRecord<>(NAME, "key " + i, "value " + i));
+            }
+        }
+    }
+
+    private static int read(String bootstrap) {
+        Map<String, Object> settings =
+                Map.of(
+                        "bootstrap.servers", bootstrap,
+                        "group.id", NAME,
+                        "auto.offset.reset", "earliest");
+        var strings = new StringDeserializer();
+        try (var consumer = new KafkaConsumer<>(settings, strings, strings)) {
+            consumer.subscribe(List.of(NAME));
+            var read = 0;
+            var endNs = System.nanoTime() + TIMEOUT_NS;
+            while (read < RECORDS && System.nanoTime() < endNs) {
+                read += consumer.poll(Duration.ofMillis(100)).count();
+            }
+            consumer.commitSync();
+            return read;
+        }
+    }
+}

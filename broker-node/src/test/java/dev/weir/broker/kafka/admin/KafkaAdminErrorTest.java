@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection;
+
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.CompletionException;
+
+class KafkaAdminErrorTest {
+
+    @Test
+    void deadlineThatPassesInTheControllerQueueIsATimeout() {
+        var busy =
+                new CommandRejection(
+                        CommandRejection.Code.BUSY, "the deadline passed in the mailbox");
+        var error = ControllerErrors.of(new CommandOutcome.Rejected(busy, 0));
+
+        assertThat(KafkaAdminError.of(new CompletionException(new ApiException(error))).error())
+                .isEqualTo(Errors.REQUEST_TIMED_OUT);
+    }
+
+    @Test
+    void onlyDirectoryFailuresAreStorageErrors() {
+        assertThat(ErrorReason.values())
+                .filteredOn(
+                        reason ->
+                                KafkaAdminError.of(new ApiException(ApiError.of(reason, "text")))
+                                                .error()
+                                        == Errors.KAFKA_STORAGE_ERROR)
+                .containsExactlyInAnyOrder(ErrorReason.LOG_DIR_FULL, ErrorReason.LOG_DIR_OFFLINE);
+    }
+}

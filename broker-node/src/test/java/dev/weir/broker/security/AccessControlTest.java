@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.Authorizer.Action;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Authorizer.Resource;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+class AccessControlTest {
+
+    private final List<Action> checkedActions = new ArrayList<>();
+    private final AccessControl access =
+            new AccessControl(
+                    (_, action) -> {
+                        checkedActions.add(action);
+                        return false;
+                    });
+
+    @Test
+    void deniesTopicNameRegardlessOfExistence() {
+        var router =
+                new PartitionRouter(
+                        1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
+        var key = new TopicKey.ByName("secret");
+
+        var rejection =
+                catchThrowableOfType(
+                        ApiException.class,
+                        () -> router.topic(key, TestCallers.ANONYMOUS, Operation.WRITE));
+
+        assertThat(rejection.error().reason()).isEqualTo(ErrorReason.ACL_DENIED);
+        assertThat(checkedActions)
+                .containsExactly(new Action(Operation.WRITE, new Resource.Topic("secret")));
+    }
+
+    @Test
+    void deniesTopicIdWithoutRevealingExistence() {
+        var existing = new UUID(1, 2);
+        var unknown = new UUID(3, 4);
+        var image = ClusterImage.EMPTY.with(List.of(new TopicCreated(existing, "secret")));
+
+        var denied = errorFor(image, existing);
+
+        assertThat(checkedActions).hasSize(1);
+        assertThat(denied.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_ID);
+        assertThat(denied.message().replace(existing.toString(), unknown.toString()))
+                .isEqualTo(errorFor(image, unknown).message())
+                .doesNotContain("secret");
+    }
+
+    private ApiError errorFor(ClusterImage image, UUID id) {
+        return catchThrowableOfType(
+                        ApiException.class,
+                        () ->
+                                access.resolveTopic(
+                                        image,
+                                        new TopicKey.ById(id),
+                                        TestCallers.ANONYMOUS,
+                                        Operation.READ))
+                .error();
+    }
+
+    @Test
+    void deniesClusterOperation() {
+        var rejection =
+                catchThrowableOfType(
+                        ApiException.class,
+                        () -> access.requireCluster(TestCallers.ANONYMOUS, Operation.DESCRIBE));
+
+        assertThat(rejection.error().reason()).isEqualTo(ErrorReason.ACL_DENIED);
+    }
+}

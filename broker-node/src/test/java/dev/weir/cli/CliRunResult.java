@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// The exit code and output of one command that ran in this process.
+record CliRunResult(int exitCode, String out, String err) {
+
+    /// Runs a command line, whose words are separated by single spaces.
+    static CliRunResult of(String line) {
+        var out = new StringWriter();
+        var err = new StringWriter();
+        int exitCode =
+                Weir.run(new PrintWriter(out, true), new PrintWriter(err, true), line.split(" "));
+        return new CliRunResult(exitCode, out.toString(), err.toString());
+    }
+
+    /// Returns the standard output of a command that must have succeeded.
+    String succeeded() {
+        assertThat(exitCode).as(err).isZero();
+        return out;
+    }
+
+    /// Repeats a command for up to a minute until its standard output satisfies the condition.
+    static String await(Supplier<CliRunResult> command, Predicate<String> condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        while (true) {
+            var result = command.get();
+            if (condition.test(result.out())) {
+                return result.out();
+            }
+            assertThat(System.nanoTime() - deadlineNs).as("timed out at %s", result).isNegative();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+    }
+}

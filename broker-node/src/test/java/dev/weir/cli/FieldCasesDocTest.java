@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// `docs/field-cases.md`: what it says is shown by tests that there are.
+class FieldCasesDocTest {
+
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    private static final Pattern ROW = Pattern.compile("\\| .+ \\| .+ \\| `(\\w+)#(\\w+)` \\|");
+
+    @Test
+    void everyRowNamesExistingTest() throws IOException {
+        var rows =
+                Files.readAllLines(ROOT.resolve("docs/field-cases.md")).stream()
+                        .filter(line -> line.startsWith("| ") && !line.startsWith("| what was"))
+                        .toList();
+        assertThat(rows).hasSizeGreaterThan(80);
+        var sources = testSources();
+
+        for (var row : rows) {
+            var cells = ROW.matcher(row);
+            assertThat(cells.matches()).as(row).isTrue();
+            // Modules may have classes of one name.
+            var files = sources.getOrDefault(cells.group(1) + ".java", List.of());
+            var text = new StringBuilder();
+            for (var file : files) {
+                text.append(Files.readString(file));
+            }
+            assertThat(text.toString()).as(row).contains("void " + cells.group(2) + "(");
+        }
+    }
+
+    /// By their names.
+    private static Map<String, List<Path>> testSources() throws IOException {
+        var sources = new HashMap<String, List<Path>>();
+        try (var modules = Files.newDirectoryStream(ROOT, Files::isDirectory)) {
+            for (var module : modules) {
+                var tests = module.resolve("src/test/java");
+                if (Files.isDirectory(tests)) {
+                    try (var files = Files.walk(tests)) {
+                        files.forEach(
+                                file ->
+                                        sources.computeIfAbsent(
+                                                        file.getFileName().toString(),
+                                                        _ -> new ArrayList<>())
+                                                .add(file));
+                    }
+                }
+            }
+        }
+        return sources;
+    }
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.broker.TestNode;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.metadata.config.ConfigKeys;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.lang.ProcessBuilder.Redirect;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// `docs/from-kafka.md`: its commands, in their order, on the node that the first two of them make;
+/// and what it says of Weir's settings. What it says of Kafka's is compared where Kafka's own
+/// definitions are, in `log-engine`.
+class FromKafkaDocTest {
+
+    private static final Path PAGE = Path.of("..", "docs", "from-kafka.md");
+    private static final Pattern COMMAND =
+            Pattern.compile("`weir ([^`]+)`(?: \\(ends with (\\d)\\))?");
+    private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
+
+    /// What only the program can say.
+    private static final String GIVEN = "given";
+
+    private static final List<Record> CLIENT_DEFAULTS =
+            List.of(
+                    ConnectionConfig.of(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS),
+                    ProducerConfig.DEFAULT,
+                    ConsumerConfig.of(GIVEN, GIVEN),
+                    ReaderConfig.DEFAULT);
+
+    @TempDir private Path directory;
+    private String address = "";
+
+    @Test
+    @Timeout(120)
+    void documentedCommandsExitAsDocumented() throws Exception {
+        address = "127.0.0.1:" + TestNode.freePort();
+        Files.writeString(directory.resolve("orders.txt"), "k1:a\nk2:b\nk3:c\n");
+        Files.writeString(
+                directory.resolve("weir.properties"),
+                """
+                node.id=1
+                data.dir=weir-data
+                listen.address=%s
+                internal.listen.address=127.0.0.1:%d
+                quorum.listen.address=127.0.0.1:%3$d
+                quorum.voters=1@127.0.0.1:%3$d
+                """
+                        .formatted(address, TestNode.freePort(), TestNode.freePort()));
+        var commands =
+                COMMAND.matcher(Files.readString(PAGE))
+                        .results()
+                        .collect(Collectors.toCollection(ArrayList::new));
+        assertThat(commands).hasSizeGreaterThan(40);
+        check(commands.removeFirst());
+        var server = process(words(commands.removeFirst().group(1)));
+        try {
+            assertThat(server.inputReader(UTF_8).readLine()).contains("\"ready\":true");
+            for (var command : commands) {
+                if (!requiresStoppedNode(command)) {
+                    check(command);
+                }
+            }
+            server.toHandle().destroy();
+            assertThat(server.waitFor()).as("exit code of a node that is stopped").isZero();
+        } finally {
+            server.destroyForcibly();
+        }
+        for (var command : commands) {
+            if (requiresStoppedNode(command)) {
+                check(command);
+            }
+        }
+    }
+
+    private static boolean requiresStoppedNode(MatchResult command) {
+        return command.group(1).startsWith("log ");
+    }
+
+    private void check(MatchResult command) throws Exception {
+        var result = run(words(command.group(1)));
+        assertThat(result.code)
+                .as("%s said: %s", command.group(), result.output)
+                .isEqualTo(Integer.parseInt(Objects.requireNonNullElse(command.group(2), "0")));
+    }
+
+    private record RunResult(int code, String output) {}
+
+    /// What consumes writes to this process' own standard output, which is the build's.
+    private RunResult run(List<String> words) throws Exception {
+        if (words.getFirst().equals("consume")) {
+            var process = process(words);
+            var output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            return new RunResult(process.waitFor(), output);
+        }
+        var output = new StringWriter();
+        var writer = new PrintWriter(output, true);
+        return new RunResult(
+                Weir.run(writer, writer, words.toArray(String[]::new)), output.toString());
+    }
+
+    private Process process(List<String> words) throws IOException {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:+UseSerialGC",
+                                "-XX:TieredStopAtLevel=1",
+                                "-Xmx256m",
+                                "--enable-native-access=ALL-UNNAMED",
+                                "--sun-misc-unsafe-memory-access=allow",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                "dev.weir.cli.Weir"));
+        command.addAll(words);
+        return new ProcessBuilder(command)
+                .redirectError(Redirect.appendTo(directory.resolve("stderr").toFile()))
+                .start();
+    }
+
+    private static int stop(Process server) throws InterruptedException {
+        server.toHandle().destroy();
+        return server.waitFor();
+    }
+
+    /// As a shell in the test's directory would have them, and to the test's node.
+    private List<String> words(String command) {
+        var words = new ArrayList<String>();
+        var called = Weir.commandLine();
+        for (var found : WORD.matcher(command).results().toList()) {
+            var word = found.group(1) == null ? found.group(2) : found.group(1);
+            called = called.getSubcommands().getOrDefault(word, called);
+            var file = directory.resolve(word);
+            words.add(Files.exists(file) ? file.toString() : word);
+        }
+        if (called.getCommandSpec().findOption("--bootstrap") != null) {
+            words.addAll(List.of("--bootstrap", address));
+        }
+        return words;
+    }
+
+    // ---- settings
+
+    @Test
+    void documentedSettingsExistWithStatedDefaults() throws IOException {
+        var rows = settings().toList();
+
+        assertThat(rows).hasSizeGreaterThan(45);
+        assertThat(rows)
+                .allSatisfy(
+                        row ->
+                                assertThat(defaultOf(row.get(2)))
+                                        .as(row.get(2))
+                                        .isEqualTo(row.get(3)));
+    }
+
+    /// Cells of the tables that have both defaults, without backticks.
+    private static Stream<List<String>> settings() throws IOException {
+        return Files.readAllLines(PAGE).stream()
+                .filter(line -> line.startsWith("| `"))
+                .map(line -> line.substring(1).split("\\|", -1))
+                .filter(cells -> cells.length == 6)
+                .map(
+                        cells ->
+                                Arrays.stream(cells)
+                                        .map(cell -> cell.replace("`", "").strip())
+                                        .toList());
+    }
+
+    private static String defaultOf(String setting) {
+        var key = ConfigKeys.key(setting);
+        if (key.isPresent()) {
+            return key.get().defaultText();
+        }
+        var fileKey = BrokerConfigKey.byName(setting);
+        return fileKey.isPresent()
+                ? Objects.requireNonNullElse(fileKey.get().defaultText(), "")
+                : text(valueOf(setting));
+    }
+
+    /// @param member `ProducerConfig.linger`
+    private static Object valueOf(String member) {
+        for (var defaults : CLIENT_DEFAULTS) {
+            for (var component : defaults.getClass().getRecordComponents()) {
+                if (member.equals(
+                        defaults.getClass().getSimpleName() + "." + component.getName())) {
+                    return value(component, defaults);
+                }
+            }
+        }
+        throw new AssertionError("there is no setting " + member);
+    }
+
+    private static Object value(RecordComponent component, Record defaults) {
+        try {
+            return component.getAccessor().invoke(defaults);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static String text(Object value) {
+        return switch (value) {
+            case Duration time -> time.toMillis() + " ms";
+            case StartPosition start -> start.getClass().getSimpleName().toLowerCase(Locale.ROOT);
+            case Enum<?> word -> word.name().toLowerCase(Locale.ROOT);
+            case List<?> list -> String.join(",", list.stream().map(String::valueOf).toList());
+            case Number number -> number.toString();
+            case Boolean flag -> flag.toString();
+            case String text -> text.equals(GIVEN) ? "" : text;
+            default -> "";
+        };
+    }
+}

@@ -1,0 +1,404 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.migrate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.broker.TestNode;
+import dev.weir.broker.config.HostPort;
+import dev.weir.client.AlterMode;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicChange;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Copies from one cluster to another, asked over Kafka's protocol.
+@Timeout(60)
+class KafkaMigrationTest {
+
+    @TempDir private static Path sourceDirectory;
+    @TempDir private static Path targetDirectory;
+
+    private static TestNode sourceNode;
+    private static TestNode targetNode;
+    private static WeirClient sourceClient;
+    private static WeirClient targetClient;
+
+    @BeforeAll
+    static void start() {
+        sourceNode = TestNode.start(sourceDirectory, Map.of());
+        targetNode = TestNode.start(targetDirectory, Map.of());
+        sourceClient = WeirClient.connect(address(sourceNode));
+        targetClient = WeirClient.connect(address(targetNode));
+    }
+
+    @AfterAll
+    static void stop() {
+        sourceClient.close();
+        targetClient.close();
+        sourceNode.close();
+        targetNode.close();
+    }
+
+    private static String address(TestNode node) {
+        return "127.0.0.1:" + node.node().port();
+    }
+
+    private static KafkaMigration migration() {
+        return new KafkaMigration(
+                List.of(HostPort.parse(address(sourceNode))),
+                SourceSecurityConfig.NONE,
+                targetClient);
+    }
+
+    private static void produce(String topic, String codec, int from, int to) {
+        var config =
+                Map.<String, Object>of(
+                        "bootstrap.servers", address(sourceNode), "compression.type", codec);
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            for (int i = from; i < to; i++) {
+                var record =
+                        new org.apache.kafka.clients.producer.ProducerRecord<>(
+                                topic, i % 2, (long) i, "k" + i, "value " + i);
+                record.headers().add("number", new byte[] {(byte) i});
+                producer.send(record);
+            }
+        }
+    }
+
+    @Test
+    void preservesOffsetsGroupPositionsAndTopicConfigs() {
+        sourceClient
+                .admin()
+                .createTopic(new NewTopic("moved", 2, 1, Map.of("retention.ms", "-1")), false);
+        var first = new TopicPartition("moved", 0);
+        produce("moved", "none", 0, 200);
+        sourceClient.admin().deleteRecords(Map.of(first, StartPosition.at(30)));
+        sourceClient.admin().alterGroupOffsets("readers", Map.of(first, 60L));
+
+        try (var migration = migration()) {
+            var plan = migration.plan("moved"::equals);
+            assertThat(plan)
+                    .singleElement()
+                    .satisfies(
+                            topic -> {
+                                assertThat(topic.records()).isEqualTo(170);
+                                assertThat(topic.settings()).containsEntry("retention.ms", "-1");
+                                assertThat(topic.isNew()).isTrue();
+                            });
+            migration.start(plan);
+            produce("moved", "lz4", 200, 300);
+            awaitQuiet(migration);
+        }
+        // Begun again, it goes on where it was.
+        produce("moved", "gzip", 300, 400);
+        try (var migration = migration()) {
+            migration.start(migration.plan("moved"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.copyGroups().groups()).isEqualTo(1);
+            assertThat(migration.verify()).isEqualTo(new PartitionVerifier.Result(370, 0, 0));
+            // Who has read on here is not moved back.
+            targetClient.admin().alterGroupOffsets("readers", Map.of(first, 70L));
+            assertThat(migration.copyGroups().warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("readers", "read on here");
+        }
+        try (var reader = targetClient.reader(ReaderConfig.DEFAULT)) {
+            assertThat(reader.offsetFor(first, StartPosition.EARLIEST)).isEqualTo(30);
+            assertThat(reader.offsetFor(first, StartPosition.LATEST)).isEqualTo(200);
+        }
+        assertThat(targetClient.admin().describeGroup("readers").partitions())
+                .singleElement()
+                .satisfies(each -> assertThat(each.committedOffset()).hasValue(70));
+    }
+
+    @Test
+    void picksUpTopicsAndPartitionsAddedDuringMigration() {
+        sourceClient.admin().createTopic(new NewTopic("grown", 1, 1, Map.of()), false);
+        try (var migration = migration()) {
+            migration.start(migration.plan(name -> name.startsWith("grown")));
+
+            sourceClient
+                    .admin()
+                    .alterTopic("grown", new TopicChange(2, Map.of(), List.of()), false);
+            sourceClient.admin().createTopic(new NewTopic("grown-later", 2, 1, Map.of()), false);
+            produce("grown", "none", 0, 10);
+            var added = migration.copyNewTopics(name -> name.startsWith("grown"));
+
+            assertThat(added.orElseThrow())
+                    .extracting(TopicMigrationPlan::name)
+                    .containsExactly("grown", "grown-later");
+            assertThat(migration.copyNewTopics(name -> name.startsWith("grown")).orElseThrow())
+                    .isEmpty();
+            awaitQuiet(migration);
+            migration.stop();
+            assertThat(migration.verify().equal()).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void appliesSourceBrokerRetentionToTargetTopic() {
+        sourceClient
+                .admin()
+                .alterConfigs(
+                        new ConfigResource.Cluster(),
+                        Map.of("retention.ms", "-1", "retention.bytes", "-1"),
+                        List.of());
+        try (var migration = migration()) {
+            sourceClient.admin().createTopic(new NewTopic("inherits", 1, 1, Map.of()), false);
+
+            var plan = migration.plan("inherits"::equals);
+
+            assertThat(plan)
+                    .singleElement()
+                    .satisfies(
+                            topic ->
+                                    assertThat(topic.settings())
+                                            .containsExactly(Map.entry("retention.ms", "-1")));
+        } finally {
+            sourceClient
+                    .admin()
+                    .alterConfigs(
+                            new ConfigResource.Cluster(),
+                            Map.of(),
+                            List.of("retention.ms", "retention.bytes"),
+                            AlterMode.ALLOW_DELETION);
+        }
+    }
+
+    /// Records that were taken there are taken here: whatever their age, and where the topic
+    /// begins.
+    @Test
+    void copiesOldRecordsOfTopicCompactedLater() {
+        sourceClient.admin().createTopic(new NewTopic("aged", 2, 1, Map.of()), false);
+        produce("aged", "none", 0, 20);
+        sourceClient
+                .admin()
+                .deleteRecords(Map.of(new TopicPartition("aged", 0), StartPosition.at(5)));
+        sourceClient
+                .admin()
+                .alterTopic(
+                        "aged",
+                        new TopicChange(
+                                0,
+                                Map.of(
+                                        "cleanup.policy",
+                                        "compact",
+                                        "message.timestamp.before.max.ms",
+                                        "3600000"),
+                                List.of()),
+                        AlterMode.ALLOW_DELETION);
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("aged"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.verify().equal()).isEqualTo(15);
+        }
+    }
+
+    @Test
+    void copiesRecordsWithoutKeyThatPredateCompaction() {
+        sourceClient.admin().createTopic(new NewTopic("keyless", 1, 1, Map.of()), false);
+        var config = Map.<String, Object>of("bootstrap.servers", address(sourceNode));
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>("keyless", "v"));
+        }
+        var compact = new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of());
+        sourceClient.admin().alterTopic("keyless", compact, AlterMode.ALLOW_DELETION);
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("keyless"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.verify().equal()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void copyOfLogAppendTimeTopicKeepsTheSourceTimestamps() {
+        var configs = Map.of("message.timestamp.type", "LogAppendTime");
+        sourceClient.admin().createTopic(new NewTopic("append-time", 2, 1, configs), false);
+        produce("append-time", "lz4", 0, 20);
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("append-time"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.verify().equal()).isEqualTo(20);
+        }
+        assertThat(targetClient.admin().describeTopic("append-time").configs())
+                .anyMatch(config -> config.value().equals("LogAppendTime"));
+    }
+
+    @Test
+    void compactedTopicsAreEqualIfLatestRecordsMatch() {
+        var compacted = Map.of("cleanup.policy", "compact");
+        sourceClient.admin().createTopic(new NewTopic("latest", 1, 1, compacted), false);
+        targetClient.admin().createTopic(new NewTopic("latest", 1, 1, compacted), false);
+        var partition = new TopicPartition("latest", 0);
+        write(sourceClient, partition, 0, "a=1", "b=1", "a=2");
+        // Here the first record of "a" is gone.
+        write(targetClient, partition, 1, "b=1", "a=2");
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("latest"::equals));
+            awaitQuiet(migration);
+            migration.stop();
+
+            assertThat(migration.verify()).isEqualTo(new PartitionVerifier.Result(2, 1, 0));
+            write(targetClient, partition, 3, "c=1", "d=1");
+            write(sourceClient, partition, 4, "d=1");
+            assertThatThrownBy(() -> compare(partition, 5))
+                    .hasMessageContaining("offset 3")
+                    .hasMessageContaining("missing there");
+        }
+    }
+
+    private static PartitionVerifier.Result compare(TopicPartition partition, long end) {
+        var from = List.of(HostPort.parse(address(sourceNode)));
+        try (var source =
+                new SourceClusterClient(
+                        from,
+                        SourceSecurityConfig.NONE,
+                        SourceClusterClient.DEFAULT_RETRY_TIMEOUT)) {
+            return new PartitionVerifier(targetClient, source, partition).verify(end, true);
+        }
+    }
+
+    /// Leaves the offsets before the first one empty.
+    private static void write(WeirClient to, TopicPartition partition, long from, String... pairs) {
+        var records = new ArrayList<SimpleRecord>();
+        for (var pair : pairs) {
+            var parts = pair.split("=", -1);
+            records.add(
+                    new SimpleRecord(1_000, parts[0].getBytes(UTF_8), parts[1].getBytes(UTF_8)));
+        }
+        var batch =
+                MemoryRecords.withRecords(
+                                from, Compression.NONE, records.toArray(SimpleRecord[]::new))
+                        .buffer();
+        long end;
+        try (var reader = to.reader(ReaderConfig.DEFAULT)) {
+            end = reader.offsetFor(partition, StartPosition.LATEST);
+        }
+        try (var writer = to.offsetPreservingWriter()) {
+            if (end < from) {
+                writer.send(partition, empty(end, (int) (from - end)));
+            }
+            writer.send(partition, batch);
+            writer.flush();
+        }
+    }
+
+    private static void awaitQuiet(KafkaMigration migration) {
+        while (!migration.isQuiet()) {
+            assertThat(Thread.currentThread().isInterrupted())
+                    .as("%s, missing %d", migration.blocker(), migration.lag())
+                    .isFalse();
+            Thread.onSpinWait();
+        }
+    }
+
+    @Test
+    void rejectsTargetTopicWrittenByOthers() {
+        sourceClient.admin().createTopic(new NewTopic("taken", 1, 1, Map.of()), false);
+        targetClient.admin().createTopic(new NewTopic("taken", 1, 1, Map.of()), false);
+        try (var writer = targetClient.offsetPreservingWriter()) {
+            writer.send(new TopicPartition("taken", 0), empty(0, 5));
+            writer.flush();
+        }
+
+        try (var migration = migration()) {
+            assertThatThrownBy(() -> migration.plan("taken"::equals))
+                    .isInstanceOf(MigrationException.class)
+                    .hasMessageContaining("written to by others");
+        }
+    }
+
+    @Test
+    void rejectsTargetTopicWithDifferentRecordsBeforeCopying() {
+        sourceClient.admin().createTopic(new NewTopic("other", 2, 1, Map.of()), false);
+        targetClient.admin().createTopic(new NewTopic("other", 2, 1, Map.of()), false);
+        produce("other", "none", 0, 10);
+        try (var producer = targetClient.producer(ProducerConfig.DEFAULT)) {
+            producer.send(ProducerRecord.ofUtf8("other", "mine").withPartition(1));
+        }
+
+        try (var migration = migration()) {
+            assertThatThrownBy(() -> migration.plan("other"::equals))
+                    .isInstanceOf(MigrationException.class)
+                    .hasMessageContaining("written to by others");
+        }
+    }
+
+    @Test
+    void rejectsMigrationToSameCluster() {
+        sourceClient.admin().createTopic(new NewTopic("self", 1, 1, Map.of()), false);
+        var address = List.of(HostPort.parse(address(sourceNode)));
+
+        try (var migration = new KafkaMigration(address, SourceSecurityConfig.NONE, sourceClient)) {
+            assertThatThrownBy(() -> migration.plan("self"::equals))
+                    .hasMessageContaining("the same cluster");
+        }
+    }
+
+    @Test
+    void rejectsBatchNotAtLogEndAndReportsLogEnd() {
+        targetClient.admin().createTopic(new NewTopic("ends", 1, 1, Map.of()), false);
+        var partition = new TopicPartition("ends", 0);
+        try (var writer = targetClient.offsetPreservingWriter()) {
+            writer.send(partition, empty(0, 5));
+            writer.flush();
+            writer.send(partition, empty(7, 1));
+
+            assertThatThrownBy(writer::flush)
+                    .isInstanceOfSatisfying(
+                            ClientException.Rejected.class,
+                            rejection -> {
+                                assertThat(rejection.reason()).isEqualTo("OFFSET_OUT_OF_RANGE");
+                                assertThat(rejection.metadata()).containsEntry("log_end", "5");
+                            });
+        }
+    }
+
+    private static ByteBuffer empty(long baseOffset, int offsets) {
+        var batches = new ArrayList<ByteBuffer>();
+        SourceBatchConverter.fillGap(batches, baseOffset, baseOffset + offsets);
+        batches.forEach(SourceBatchConverter::finalizeBatch);
+        return batches.getFirst();
+    }
+}

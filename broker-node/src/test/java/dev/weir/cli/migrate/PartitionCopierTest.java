@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.migrate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestNode;
+import dev.weir.client.NewTopic;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/// What brokers of Kafka answer, and those of Weir never do.
+@Timeout(60)
+class PartitionCopierTest {
+
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+    @Test
+    void waitsForRecordsBehindOpenTransaction(@TempDir Path directory) throws Exception {
+        // Committed are 100 offsets, but readers of what is committed get none of them yet.
+        var held =
+                StubKafkaBroker.with(
+                        new PartitionData().setHighWatermark(100).setLastStableOffset(0));
+        try (var node = TestNode.start(directory, Map.of());
+                var weir = WeirClient.connect("127.0.0.1:" + node.node().port());
+                var broker = new StubKafkaBroker("orders", held)) {
+            weir.admin().createTopic(new NewTopic("orders", 1, 1, Map.of()), false);
+            var progress = new PartitionCopyProgress(ORDERS);
+            var source =
+                    new SourceClusterClient(
+                            List.of(broker.address()), SourceSecurityConfig.NONE, Duration.ZERO);
+            var copier = new PartitionCopier(weir, source, List.of(progress));
+            var thread = Thread.ofPlatform().start(copier);
+
+            while (progress.blocker() == null && copier.failure() == null) {
+                Thread.onSpinWait();
+            }
+            copier.stop();
+            thread.join();
+
+            assertThat(copier.failure()).isNull();
+            assertThat(progress.blocker()).contains("a transaction is open");
+            assertThat(progress.lag()).isEqualTo(100);
+            assertThat(progress.isQuiet(System.nanoTime(), 0)).isFalse();
+        }
+    }
+
+    @Test
+    void retriesThrottledFetch() {
+        var throttled = new FetchResponseData().setThrottleTimeMs(10);
+        var data = new PartitionData().setHighWatermark(7);
+        try (var broker = new StubKafkaBroker("orders", throttled, StubKafkaBroker.with(data));
+                var source =
+                        new SourceClusterClient(
+                                List.of(broker.address()),
+                                SourceSecurityConfig.NONE,
+                                Duration.ZERO)) {
+            assertThat(source.fetch(ORDERS, 0, 0).highWatermark()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void skipsOnlyKafkaInternalTopicsAmongUnderscoreNames() {
+        var response = new FetchResponseData();
+        for (var name : List.of("__debezium-heartbeat.shop", "__consumer_offsets")) {
+            try (var broker = new StubKafkaBroker(name, response);
+                    var source =
+                            new SourceClusterClient(
+                                    List.of(broker.address()),
+                                    SourceSecurityConfig.NONE,
+                                    Duration.ZERO)) {
+                boolean isInternal = name.equals("__consumer_offsets");
+
+                assertThat(new SourceTopicReader(source).partitions(_ -> true))
+                        .hasSize(isInternal ? 0 : 1);
+            }
+        }
+    }
+}

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// What follows from the nodes' reports. Pure: no clock, no thread, no I/O.
-@NullMarked
-package dev.weir.broker.survey.core;
-
-import org.jspecify.annotations.NullMarked;

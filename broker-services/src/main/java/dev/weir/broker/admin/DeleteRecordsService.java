@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/// Deletes records: the leader of each partition says what is committed, the controller writes down
+/// what is to go, and the answer comes when the leaders show no more of it (ADR 18). Stateless.
+public final class DeleteRecordsService {
+
+    private final MetadataSource metadata;
+    private final AccessControl access;
+    private final ApiLimits limits;
+    private final EffectiveConfigs configs;
+    private final LeaderOffsetFetcher leaderOffsets;
+    private final CommandSubmitter submitter;
+
+    DeleteRecordsService(
+            MetadataSource metadata,
+            AccessControl access,
+            ApiLimits limits,
+            EffectiveConfigs configs,
+            LeaderOffsetFetcher leaderOffsets,
+            CommandSubmitter submitter) {
+        this.metadata = metadata;
+        this.access = access;
+        this.limits = limits;
+        this.configs = configs;
+        this.leaderOffsets = leaderOffsets;
+        this.submitter = submitter;
+    }
+
+    /// Records that are to go.
+    ///
+    /// @param before all in front of this position; offset -1 stands for the high watermark
+    public record PartitionRequest(PartitionKey partition, ReadStart before) {}
+
+    /// Deletes what is wanted, as far as each partition allows.
+    ///
+    /// @return an outcome for each, in the same order
+    /// @throws ApiException what is wrong with the request; then nothing is deleted
+    public CompletionStage<List<DeletionOutcome>> delete(
+            List<PartitionRequest> requests, RequestContext caller) {
+        limits.requirePartitions(requests.size());
+        long nowMs = StreamTimer.nowMs();
+        long deadlineMs = nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
+        var operations =
+                requests.stream()
+                        .map(request -> newOperation(request, caller, deadlineMs))
+                        .toList();
+        var seen = new HashSet<TopicIdPartition>();
+        for (var operation : operations) {
+            if (!seen.add(operation.id())) {
+                throw new ApiException(
+                        ApiError.badField("partitions", "must name each partition once"));
+            }
+        }
+        return runToCompletion(operations, caller)
+                .thenApply(_ -> operations.stream().map(DeleteRecordsOperation::outcome).toList());
+    }
+
+    /// Checks one partition as [#delete] does, without deleting anything.
+    ///
+    /// @throws ApiException if [#delete] would reject a request that includes it
+    public void validate(PartitionRequest request, RequestContext caller) {
+        var _ = newOperation(request, caller, StreamTimer.nowMs());
+    }
+
+    private DeleteRecordsOperation newOperation(
+            PartitionRequest request, RequestContext caller, long deadlineMs) {
+        var image = metadata.image();
+        var topic = access.resolveTopic(image, request.partition.topic(), caller, Operation.DELETE);
+        int partition = PartitionRouter.partition(topic, request.partition.number());
+        if (!configs.hasDeletePolicy(image, topic)) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.POLICY_VIOLATION,
+                            "topic "
+                                    + MessageSanitizer.quote(topic.name())
+                                    + " keeps the last record of each key: its cleanup.policy is"
+                                    + " compact"));
+        }
+        DeleteRecordsOperation.validate(request.before, System.currentTimeMillis());
+        var target =
+                new DeleteRecordsOperation.Target(topic, partition, caller.principal(), deadlineMs);
+        return new DeleteRecordsOperation(metadata, leaderOffsets, target, request.before);
+    }
+
+    /// Again for those whose leader changed in between, until each has an outcome.
+    private CompletionStage<Void> runToCompletion(
+            List<DeleteRecordsOperation> operations, RequestContext caller) {
+        return runAll(pending(operations), DeleteRecordsOperation::queryLeader)
+                .thenCompose(_ -> submitToController(pending(operations), caller))
+                .thenCompose(
+                        _ ->
+                                pending(operations).isEmpty()
+                                        ? CompletableFuture.completedStage(null)
+                                        : runToCompletion(operations, caller));
+    }
+
+    private CompletionStage<Void> submitToController(
+            List<DeleteRecordsOperation> operations, RequestContext caller) {
+        if (operations.isEmpty()) {
+            return CompletableFuture.completedStage(null);
+        }
+        var toDelete = new TreeMap<TopicIdPartition, DeletionBoundary>();
+        operations.forEach(operation -> toDelete.put(operation.id(), operation.toDelete()));
+        return submitter
+                .submit(
+                        new ControllerCommand.DeleteRecords(toDelete),
+                        CommandResult.Deleted.class,
+                        caller)
+                .thenCompose(
+                        committed -> {
+                            var deleted = committed.result().partitions();
+                            return runAll(
+                                    operations.stream()
+                                            .filter(operation -> deleted.contains(operation.id()))
+                                            .toList(),
+                                    DeleteRecordsOperation::awaitLeader);
+                        });
+    }
+
+    private static List<DeleteRecordsOperation> pending(List<DeleteRecordsOperation> operations) {
+        return operations.stream().filter(DeleteRecordsOperation::isPending).toList();
+    }
+
+    private static CompletionStage<Void> runAll(
+            List<DeleteRecordsOperation> operations,
+            Function<DeleteRecordsOperation, CompletionStage<Void>> step) {
+        return CompletableFuture.allOf(
+                operations.stream()
+                        .map(operation -> step.apply(operation).toCompletableFuture())
+                        .toArray(CompletableFuture<?>[]::new));
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.config.ConfigKey;
+import dev.weir.metadata.config.ConfigKey.Level;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.ConfigResolver.ResolvedValue;
+import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.TopicReplicationConfig;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ConfigsImage;
+import dev.weir.metadata.image.TopicImage;
+
+import org.pcollections.TreePMap;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.function.Function;
+
+/// What counts of all that is configured: in the cluster's metadata and in this node's file.
+///
+/// @param config this node's file
+public record EffectiveConfigs(BrokerConfig config) {
+
+    /// Every key that applies to a topic, and those that it only keeps.
+    public List<EffectiveConfigValue> ofTopic(ClusterImage image, TopicImage topic) {
+        int replicationFactor =
+                topic.partitions().isEmpty() ? 1 : topic.partitions().getFirst().replicas().size();
+        var resolver = resolver(image);
+        return ofTopic(resolver, topic.topicId(), replicationFactor);
+    }
+
+    /// Returns the topic's `max.message.bytes`.
+    public int maxMessageBytes(ClusterImage image, TopicImage topic) {
+        // The replication factor does not affect this key.
+        return Math.toIntExact(
+                resolver(image)
+                        .forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topic.topicId(), 1)
+                        .number());
+    }
+
+    private static List<EffectiveConfigValue> ofTopic(
+            ConfigResolver resolver, UUID topicId, int replicationFactor) {
+        var values = values(Level.TOPIC, key -> resolver.forTopic(key, topicId, replicationFactor));
+        values.replaceAll(value -> withNumericDefault(value, replicationFactor));
+        resolver.configs()
+                .of(new ConfigScope.Topic(topicId))
+                .forEach((name, value) -> addIgnoredConfig(values, name, value, Source.TOPIC));
+        return values;
+    }
+
+    /// Replaces the formula that is the default of `min.insync.replicas` by its result.
+    private static EffectiveConfigValue withNumericDefault(
+            EffectiveConfigValue value, int replicationFactor) {
+        if (!value.name().equals(ConfigKeys.MIN_INSYNC_REPLICAS.name())) {
+            return value;
+        }
+        var majority = Integer.toString(TopicReplicationConfig.defaultMinInsync(replicationFactor));
+        return new EffectiveConfigValue(
+                value.name(),
+                value.source() == Source.DEFAULT ? majority : value.value(),
+                value.source(),
+                majority,
+                value.description(),
+                value.isDynamic());
+    }
+
+    private static void addIgnoredConfig(
+            List<EffectiveConfigValue> values, String name, String value, Source source) {
+        ConfigKeys.key(name)
+                .filter(key -> ConfigKeys.isIgnored(name))
+                .map(key -> value(key, new ResolvedValue(value, source)))
+                .ifPresent(values::add);
+    }
+
+    /// Every key as it would count for a topic that is not there yet.
+    ///
+    /// @param overrides what the topic sets itself
+    List<EffectiveConfigValue> ofNewTopic(
+            ClusterImage image, Map<String, String> overrides, int replicationFactor) {
+        var topicId = new UUID(0, 0);
+        var scope = new ConfigScope.Topic(topicId);
+        var updatedConfigs =
+                new ConfigsImage(image.configs().byScope().plus(scope, TreePMap.from(overrides)));
+        return ofTopic(resolver(image.withConfigs(updatedConfigs)), topicId, replicationFactor);
+    }
+
+    /// Returns this node's `num.partitions`.
+    int defaultPartitions() {
+        return config.get(BrokerConfigKey.NUM_PARTITIONS);
+    }
+
+    /// Returns this node's `default.replication.factor`, or empty if the controller derives it from
+    /// the number of brokers.
+    OptionalInt configuredReplicationFactor() {
+        var factor = config.find(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR);
+        return factor == null ? OptionalInt.empty() : OptionalInt.of(factor);
+    }
+
+    /// Whether a topic lets records go that no newer ones replace.
+    boolean hasDeletePolicy(ClusterImage image, TopicImage topic) {
+        var policy =
+                resolver(image).forTopic(ConfigKeys.CLEANUP_POLICY, topic.topicId(), 1).value();
+        return !policy.equals(ConfigKeys.COMPACT);
+    }
+
+    /// Returns every key of a consumer group.
+    List<EffectiveConfigValue> ofGroup(ClusterImage image, String group) {
+        var resolver = resolver(image);
+        return GroupConfigKeys.all().stream()
+                .map(key -> value(key, resolver.forGroup(key, group)))
+                .toList();
+    }
+
+    /// Every key that the cluster can set for all.
+    List<EffectiveConfigValue> ofCluster(ClusterImage image) {
+        var resolver = resolver(image);
+        var values = values(Level.CLUSTER, resolver::forCluster);
+        image.configs()
+                .of(new ConfigScope.Cluster())
+                .forEach((name, value) -> addIgnoredConfig(values, name, value, Source.CLUSTER));
+        return values;
+    }
+
+    /// Every key that applies to a broker; of this node also what only its file can say.
+    List<EffectiveConfigValue> ofBroker(ClusterImage image, int nodeId) {
+        var resolver = resolver(image, nodeId);
+        var values = values(Level.BROKER, resolver::forBroker);
+        var minInsync = ConfigKeys.MIN_INSYNC_REPLICAS;
+        int replicationFactor =
+                configuredReplicationFactor()
+                        .orElseGet(
+                                () ->
+                                        TopicReplicationConfig.defaultReplicationFactor(
+                                                image.brokers()));
+        values.add(
+                withNumericDefault(
+                        value(minInsync, resolver.forCluster(minInsync)), replicationFactor));
+        var offsetsRetention = ConfigKeys.OFFSETS_RETENTION_MS;
+        values.add(value(offsetsRetention, resolver.forCluster(offsetsRetention)));
+        for (var key : ConfigKeys.ignored()) {
+            var resolved = resolver.forBroker(key);
+            if (resolved.source() != Source.DEFAULT) {
+                values.add(value(key, resolved));
+            }
+        }
+        if (nodeId == config.nodeId()) {
+            BrokerConfigKey.all()
+                    .forEach(
+                            key ->
+                                    values.add(
+                                            key.equals(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR)
+                                                    ? defaultReplicationFactor(image)
+                                                    : ofFile(key)));
+        }
+        return values;
+    }
+
+    /// Describes `default.replication.factor`, whose default depends on the size of the cluster.
+    private EffectiveConfigValue defaultReplicationFactor(ClusterImage image) {
+        var key = BrokerConfigKey.DEFAULT_REPLICATION_FACTOR;
+        int derived = TopicReplicationConfig.defaultReplicationFactor(image.brokers());
+        var configured = configuredReplicationFactor();
+        return new EffectiveConfigValue(
+                key.name(),
+                Integer.toString(configured.orElse(derived)),
+                configured.isPresent() ? Source.FILE : Source.DEFAULT,
+                Integer.toString(derived),
+                key.doc(),
+                false);
+    }
+
+    /// What counts on this node.
+    public ConfigResolver resolver(ClusterImage image) {
+        return resolver(image, config.nodeId());
+    }
+
+    private ConfigResolver resolver(ClusterImage image, int nodeId) {
+        return new ConfigResolver(image, nodeId, config.dynamicDefaults());
+    }
+
+    private static List<EffectiveConfigValue> values(
+            Level level, Function<ConfigKey, ResolvedValue> resolve) {
+        var values = new ArrayList<EffectiveConfigValue>();
+        for (var key : ConfigKeys.all()) {
+            if (key.levels().contains(level)) {
+                values.add(value(key, resolve.apply(key)));
+            }
+        }
+        return values;
+    }
+
+    private static EffectiveConfigValue value(ConfigKey key, ResolvedValue resolved) {
+        return new EffectiveConfigValue(
+                key.name(),
+                resolved.value(),
+                resolved.source(),
+                key.defaultText(),
+                key.doc(),
+                true);
+    }
+
+    /// What only this node's file can say.
+    public EffectiveConfigValue ofFile(BrokerConfigKey<?> key) {
+        var value = config.find(key);
+        var text = value == null ? "" : value.toString();
+        var defaultText = Objects.requireNonNullElse(key.defaultText(), "");
+        var source = text.equalsIgnoreCase(defaultText) ? Source.DEFAULT : Source.FILE;
+        return new EffectiveConfigValue(
+                key.name(), text, source, defaultText, key.doc(), false, key.type().isSecret());
+    }
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.replica.ReplicaSalvage;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+
+/// Brings back a partition whose replicas have all lost files (ADR 26): it scans the replicas, has
+/// one of them rebuild its log from all intact records, and makes that replica the leader.
+///
+/// Stateless and thread-safe; never blocks.
+public final class SalvageService {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SalvageService.class);
+
+    /// Reaches the replicas of a partition.
+    @FunctionalInterface
+    public interface ReplicaLocator {
+
+        /// Returns the replica on a node, whose steps fail if the node does not respond.
+        ReplicaSalvage on(int nodeId, TopicIdPartition partition, RequestContext caller);
+    }
+
+    /// The result or preview of a salvage.
+    ///
+    /// @param unavailableNodes the replicas that could not be scanned, ascending
+    public record Result(SalvagePlan plan, List<Integer> unavailableNodes) {}
+
+    private final MetadataSource metadata;
+    private final AccessControl access;
+    private final CommandSubmitter submitter;
+
+    SalvageService(MetadataSource metadata, AccessControl access, CommandSubmitter submitter) {
+        this.metadata = metadata;
+        this.access = access;
+        this.submitter = submitter;
+    }
+
+    /// Plans a salvage and, if asked to, executes it. Takes as long as reading the whole partition.
+    ///
+    /// @param ignoreUnavailable whether to execute although a replica could not be scanned
+    /// @return fails with an [ApiException], as this method may throw one
+    public CompletionStage<Result> salvage(
+            PartitionKey key,
+            boolean execute,
+            boolean ignoreUnavailable,
+            RequestContext caller,
+            ReplicaLocator replicas) {
+        access.requireCluster(caller, Operation.ALTER);
+        var image = metadata.image();
+        // In two steps, because internal topics cannot be altered but can be salvaged.
+        var topic = access.resolveTopic(image, key.topic(), caller, Operation.DESCRIBE);
+        access.requireTopic(caller, Operation.ALTER, topic.name());
+        var name = topic.name() + "-" + key.number();
+        if (key.number() < 0 || key.number() >= topic.partitions().size()) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
+                            "there is no partition " + name));
+        }
+        var state = topic.partitions().get(key.number());
+        if (state.leader().isPresent()) {
+            throw failure(name, "it has a leader, from which its replicas are refilled");
+        }
+        var id = new TopicIdPartition(topic.topicId(), key.number());
+        IntFunction<ReplicaSalvage> nodes = node -> replicas.on(node, id, caller);
+        var scans = new TreeMap<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>>();
+        for (int node : state.replicas()) {
+            boolean isFenced = image.brokers().broker(node).map(BrokerState::isFenced).orElse(true);
+            scans.put(
+                    node,
+                    isFenced
+                            ? CompletableFuture.completedFuture(Optional.empty())
+                            : scan(nodes.apply(node), node, name));
+        }
+        return CompletableFuture.allOf(scans.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(_ -> plan(name, state, scans))
+                .thenCompose(
+                        result -> {
+                            if (!execute) {
+                                return CompletableFuture.completedStage(result);
+                            }
+                            if (!ignoreUnavailable && !result.unavailableNodes().isEmpty()) {
+                                throw failure(
+                                        name,
+                                        "the replicas on nodes "
+                                                + result.unavailableNodes()
+                                                + " are unavailable and may have more records;"
+                                                + " start them, or ignore unavailable replicas");
+                            }
+                            int leader = result.plan().nodeId();
+                            return nodes.apply(leader)
+                                    .rebuild(state.leaderEpoch(), result.plan(), nodes)
+                                    .exceptionally(
+                                            cause -> {
+                                                throw failure(
+                                                        name,
+                                                        "node " + leader + ": " + message(cause));
+                                            })
+                                    .thenCompose(_ -> elect(id, leader, caller))
+                                    .thenAccept(
+                                            committed ->
+                                                    requireLeader(
+                                                            name, id, leader, committed.result()))
+                                    .thenApply(_ -> result);
+                        });
+    }
+
+    private static CompletableFuture<Optional<ReplicaSalvage.Scan>> scan(
+            ReplicaSalvage replica, int node, String name) {
+        return replica.scan()
+                .thenApply(Optional::of)
+                .exceptionally(
+                        cause -> {
+                            LOG.warn(
+                                    "Failed to scan the replica of {} on node {}: {}",
+                                    name,
+                                    node,
+                                    message(cause));
+                            return Optional.empty();
+                        });
+    }
+
+    private static Result plan(
+            String name,
+            PartitionState state,
+            Map<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>> scans) {
+        var sources = new ArrayList<SalvagePlan.Source>();
+        var unavailable = new ArrayList<Integer>();
+        scans.forEach(
+                (node, response) -> {
+                    var scan = response.join().orElse(null);
+                    if (scan == null) {
+                        unavailable.add(node);
+                        return;
+                    }
+                    boolean isComplete = state.isr().contains(node) || state.elr().contains(node);
+                    scan.logs()
+                            .forEach(
+                                    log ->
+                                            sources.add(
+                                                    new SalvagePlan.Source(
+                                                            node,
+                                                            isComplete,
+                                                            scan.hasLostData(),
+                                                            log)));
+                });
+        var plan =
+                SalvagePlan.of(sources)
+                        .orElseThrow(
+                                () ->
+                                        failure(
+                                                name,
+                                                "no available replica has lost files; 'weir explain"
+                                                    + " partition' shows why it has no leader"));
+        return new Result(plan, unavailable);
+    }
+
+    private CompletionStage<CommittedChange<CommandResult.LeadersElected>> elect(
+            TopicIdPartition id, int leader, RequestContext caller) {
+        var partitions = new TreeSet<>(List.of(id));
+        return submitter.submit(
+                new ControllerCommand.ElectLeaders(
+                        partitions, ControllerCommand.ElectionKind.UNCLEAN, OptionalInt.of(leader)),
+                CommandResult.LeadersElected.class,
+                caller);
+    }
+
+    /// The election changes nothing if the partition already has a leader. That may be the rebuilt
+    /// replica, which the controller can elect as soon as its log is open.
+    private void requireLeader(
+            String name, TopicIdPartition id, int node, CommandResult.LeadersElected elected) {
+        if (!elected.changed().contains(id)
+                && metadata.image()
+                        .topics()
+                        .partition(id)
+                        .filter(state -> state.isLedBy(node))
+                        .isEmpty()) {
+            throw failure(
+                    name,
+                    "node "
+                            + node
+                            + " rebuilt its log but was not elected, because another replica became"
+                            + " the leader or the partition changed; check it with 'weir explain"
+                            + " partition'");
+        }
+    }
+
+    private static String message(Throwable failure) {
+        var cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return cause == null ? failure.toString() : String.valueOf(cause.getMessage());
+    }
+
+    private static ApiException failure(String name, String cause) {
+        return new ApiException(
+                ApiError.of(ErrorReason.SALVAGE_FAILED, "cannot salvage " + name + ": " + cause));
+    }
+}

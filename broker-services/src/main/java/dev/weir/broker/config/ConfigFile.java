@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.config;
+
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// The text form: `key=value` lines in UTF-8, comments from `#` at a line's start, blank lines.
+///
+/// Stricter than `java.util.Properties`, which it resembles: no escapes, no continued lines, no
+/// other separators, and a key only once, so that what an operator reads is what the node gets.
+final class ConfigFile {
+
+    private static final long MAX_FILE_BYTES = 1024 * 1024;
+
+    /// Some editors begin a file with it.
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
+
+    private static final Pattern QUOTED = Pattern.compile("(['\"]).*\\1");
+    private static final Pattern SHELL_EXPANSION = Pattern.compile("~(/.*)?|.*\\$[A-Za-z{].*");
+    private static final Pattern TRAILING_COMMENT = Pattern.compile(".*\\s#.*");
+
+    /// Matches a line that begins with `key value` or `key: value`. If the value contains `=`, its
+    /// first part would be quoted in an error as an unknown key, and it may be a secret.
+    private static final Pattern OTHER_SEPARATOR = Pattern.compile("[^=:\\s]*+(:|\\s++[^=])");
+
+    private ConfigFile() {}
+
+    /// @param text the value as written, without blanks around it
+    /// @param line counted from 1
+    record Entry(String text, int line) {}
+
+    /// Reads the file's entries in their order.
+    ///
+    /// @throws ConfigException when it cannot be read or a line is malformed
+    static Map<String, Entry> read(Path file) {
+        if (Files.isDirectory(file)) {
+            throw new ConfigException(location(file) + ": is a directory: name the file in it");
+        }
+        try {
+            if (Files.size(file) > MAX_FILE_BYTES) {
+                throw new ConfigException(
+                        location(file)
+                                + ": larger than "
+                                + MAX_FILE_BYTES
+                                + " bytes: name another");
+            }
+            return parse(Files.readString(file), file);
+        } catch (CharacterCodingException e) {
+            throw new ConfigException(location(file) + ": not UTF-8 text: save it as UTF-8", e);
+        } catch (NoSuchFileException e) {
+            throw new ConfigException(location(file) + ": there is no such file: name another", e);
+        } catch (IOException e) {
+            throw new ConfigException(
+                    location(file)
+                            + ": cannot be read: "
+                            + TextEscaper.controls(e.toString())
+                            + ": check its permissions",
+                    e);
+        }
+    }
+
+    private static Map<String, Entry> parse(String content, Path file) {
+        var entries = new LinkedHashMap<String, Entry>();
+        var lineNumber = 0;
+        var plain = content.startsWith(BYTE_ORDER_MARK) ? content.substring(1) : content;
+        for (var line : plain.lines().toList()) {
+            lineNumber++;
+            var text = line.strip();
+            if (text.isEmpty() || text.startsWith("#")) {
+                continue;
+            }
+            var equals = text.indexOf('=');
+            if (equals < 1 || OTHER_SEPARATOR.matcher(text).lookingAt()) {
+                throw new ConfigException(
+                        location(file, lineNumber)
+                                + ": not a line of the form key=value: correct it, or put # before"
+                                + " it");
+            }
+            var key = text.substring(0, equals).strip();
+            var previous = entries.get(key);
+            if (previous != null) {
+                throw new ConfigException(
+                        "%s: %s is set twice, first in line %d: keep one of them"
+                                .formatted(
+                                        location(file, lineNumber),
+                                        TextEscaper.quote(key),
+                                        previous.line()));
+            }
+            var value = text.substring(equals + 1).strip();
+            rejectShellSyntax(value, location(file, lineNumber) + ": " + TextEscaper.quote(key));
+            entries.put(key, new Entry(value, lineNumber));
+        }
+        return entries;
+    }
+
+    /// What shells and other formats give a meaning is no part of a value that somebody means, and
+    /// a directory called `~` invites `rm -rf ~`.
+    private static void rejectShellSyntax(String value, String location) {
+        if (QUOTED.matcher(value).matches()) {
+            throw new ConfigException(
+                    location + ": the quotes would be part of the value: leave them out");
+        }
+        if (SHELL_EXPANSION.matcher(value).matches()) {
+            throw new ConfigException(
+                    location
+                            + ": ~ and variables are not replaced here: write out what they stand"
+                            + " for");
+        }
+        if (TRAILING_COMMENT.matcher(value).matches()) {
+            throw new ConfigException(
+                    location
+                            + ": the comment would be part of the value: put it on a line of its"
+                            + " own");
+        }
+    }
+
+    static String location(Path file) {
+        return TextEscaper.controls(file.toString());
+    }
+
+    static String location(Path file, int line) {
+        return location(file) + ":" + line;
+    }
+}

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.config;
+
+import dev.weir.metadata.config.Secret;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// How the text of a value is read, and which values there are.
+///
+/// @param <T> what it is read to
+/// @param name for the documentation: `int`, `address`, ...
+/// @param range the values there are, for people
+/// @param parser text to value; throws [IllegalArgumentException] with the reason
+public record ConfigValueType<T>(String name, String range, Function<String, T> parser) {
+
+    private static final String SECRET = "secret";
+    private static final int MAX_LIST_ITEMS = 100;
+    private static final Pattern WORD = Pattern.compile("[!-~]{1,255}");
+    private static final Pattern HTTP_ADDRESS =
+            Pattern.compile(
+                    "https?://([^\\s/@?#]+@)?(\\[[0-9a-f:.]+]|[^\\s/@:?#]+)(:\\d{1,5})?(/[^\\s?#]*)?");
+    private static final Pattern UUID_TEXT =
+            Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
+
+    /// Whether values of this type are [Secret]s, which are never returned or logged.
+    public boolean isSecret() {
+        return name.equals(SECRET);
+    }
+
+    /// Returns a type that parses like `plain` and wraps the result in a [Secret]. A parse error
+    /// has a fixed message and no cause, because the parser's own message may quote its input.
+    static <T> ConfigValueType<Secret<T>> secret(ConfigValueType<T> plain) {
+        return new ConfigValueType<>(
+                SECRET,
+                plain.range(),
+                text -> {
+                    try {
+                        return new Secret<>(plain.parser().apply(text));
+                    } catch (IllegalArgumentException _) {
+                        throw new IllegalArgumentException("the value is not valid");
+                    }
+                });
+    }
+
+    /// @param min inclusive
+    /// @param max inclusive
+    static ConfigValueType<Integer> integer(int min, int max) {
+        return new ConfigValueType<>("int", range(min, max), text -> (int) number(text, min, max));
+    }
+
+    /// @param min inclusive
+    /// @param max inclusive
+    static ConfigValueType<Long> longInteger(long min, long max) {
+        return new ConfigValueType<>("long", range(min, max), text -> number(text, min, max));
+    }
+
+    static ConfigValueType<Boolean> bool() {
+        return new ConfigValueType<>(
+                "boolean",
+                "`true` or `false`",
+                text ->
+                        switch (text) {
+                            case "true" -> true;
+                            case "false" -> false;
+                            default ->
+                                    throw new IllegalArgumentException(
+                                            "it is neither true nor false");
+                        });
+    }
+
+    static ConfigValueType<HostPort> address() {
+        return new ConfigValueType<>("address", "`HOST:PORT`, IPv6 in brackets", HostPort::parse);
+    }
+
+    static ConfigValueType<List<HostPort>> addresses() {
+        return new ConfigValueType<>(
+                "list",
+                "`HOST:PORT`, separated by commas",
+                text ->
+                        Stream.of(text.split(",", -1))
+                                .map(String::strip)
+                                .map(HostPort::parse)
+                                .toList());
+    }
+
+    static ConfigValueType<List<VoterConfig>> voters() {
+        return new ConfigValueType<>(
+                "list",
+                "`ID@HOST:PORT:DIRECTORY_ID`, separated by commas",
+                ConfigValueType::parseVoters);
+    }
+
+    /// Of an HTTP server, with or without a path.
+    static ConfigValueType<URI> httpAddress() {
+        var range = "`http://HOST:PORT` or `https://USER:PASSWORD@HOST/PATH`";
+        return new ConfigValueType<>(
+                "address",
+                range,
+                text -> {
+                    if (!HTTP_ADDRESS.matcher(text).matches()) {
+                        throw new IllegalArgumentException("it is not " + range.replace("`", ""));
+                    }
+                    return URI.create(text);
+                });
+    }
+
+    static ConfigValueType<String> word() {
+        var range = "1 to 255 visible ASCII characters, no blanks";
+        return new ConfigValueType<>(
+                "string",
+                range,
+                text -> {
+                    if (!WORD.matcher(text).matches()) {
+                        throw new IllegalArgumentException("it is not " + range);
+                    }
+                    return text;
+                });
+    }
+
+    /// Names of hosts, without ports, separated by commas.
+    static ConfigValueType<List<String>> hosts() {
+        return new ConfigValueType<>(
+                "list",
+                "names of hosts, separated by commas",
+                text ->
+                        items(text).stream()
+                                .map(host -> new HostPort(host, 1).host().toLowerCase(Locale.ROOT))
+                                .toList());
+    }
+
+    static ConfigValueType<Path> directory() {
+        return new ConfigValueType<>("path", "a directory", ConfigValueType::parseDirectory);
+    }
+
+    static ConfigValueType<List<Path>> directories() {
+        return new ConfigValueType<>(
+                "list",
+                "directories, separated by commas",
+                text -> items(text).stream().map(ConfigValueType::parseDirectory).toList());
+    }
+
+    static ConfigValueType<UUID> uuid() {
+        var range = "a UUID: 8-4-4-4-12 hexadecimal digits";
+        return new ConfigValueType<>(
+                "uuid",
+                range,
+                text -> {
+                    if (!UUID_TEXT.matcher(text).matches()) {
+                        throw new IllegalArgumentException("it is not " + range);
+                    }
+                    return UUID.fromString(text);
+                });
+    }
+
+    static <E extends Enum<E>> ConfigValueType<E> choice(Class<E> values) {
+        var byName = new TreeMap<String, E>();
+        for (var value : values.getEnumConstants()) {
+            byName.put(value.name().toLowerCase(Locale.ROOT), value);
+        }
+        var range = "one of `" + String.join("`, `", byName.keySet()) + "`";
+        return new ConfigValueType<>(
+                "choice",
+                range,
+                text -> {
+                    var value = byName.get(text);
+                    if (value == null) {
+                        throw new IllegalArgumentException("it is not " + range.replace("`", ""));
+                    }
+                    return value;
+                });
+    }
+
+    /// `NAME=LEVEL` pairs, separated by commas.
+    static ConfigValueType<Map<String, LoggingLevel>> levels() {
+        var level = choice(LoggingLevel.class);
+        return new ConfigValueType<>(
+                "list",
+                "`LOGGER=LEVEL`, separated by commas; " + level.range(),
+                text -> {
+                    var levels = new TreeMap<String, LoggingLevel>();
+                    for (var item : items(text)) {
+                        var equals = item.indexOf('=');
+                        if (equals < 1) {
+                            throw new IllegalArgumentException("it is not LOGGER=LEVEL");
+                        }
+                        levels.put(
+                                item.substring(0, equals),
+                                level.parser().apply(item.substring(equals + 1)));
+                    }
+                    return Map.copyOf(levels);
+                });
+    }
+
+    private static List<VoterConfig> parseVoters(String text) {
+        var voters = new ArrayList<VoterConfig>();
+        var ids = new HashSet<Integer>();
+        for (var item : items(text)) {
+            var voter = VoterConfig.parse(item);
+            if (!ids.add(voter.nodeId())) {
+                throw new IllegalArgumentException("node " + voter.nodeId() + " is named twice");
+            }
+            voters.add(voter);
+        }
+        if (voters.isEmpty()) {
+            throw new IllegalArgumentException("it names no voter");
+        }
+        for (var voter : voters) {
+            if (voter.directoryId() == null && voters.size() > 1) {
+                throw new IllegalArgumentException(
+                        "voter %s has no directory id, which 'weir format' prints"
+                                .formatted(voter));
+            }
+        }
+        return List.copyOf(voters);
+    }
+
+    private static Path parseDirectory(String text) {
+        if (text.isEmpty() || text.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException("it is not a path");
+        }
+        return Path.of(text).normalize();
+    }
+
+    private static List<String> items(String text) {
+        if (text.isBlank()) {
+            return List.of();
+        }
+        var items = text.split(",", MAX_LIST_ITEMS + 1);
+        if (items.length > MAX_LIST_ITEMS) {
+            throw new IllegalArgumentException("it has more than " + MAX_LIST_ITEMS + " items");
+        }
+        return Arrays.stream(items).map(String::strip).toList();
+    }
+
+    private static long number(String text, long min, long max) {
+        long value;
+        try {
+            value = Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException("it is not a whole number", e);
+        }
+        if (value < min || value > max) {
+            throw new IllegalArgumentException("it is not in " + range(min, max));
+        }
+        return value;
+    }
+
+    private static String range(long min, long max) {
+        return min + ".." + (max == Long.MAX_VALUE ? "2^63-1" : String.valueOf(max));
+    }
+}

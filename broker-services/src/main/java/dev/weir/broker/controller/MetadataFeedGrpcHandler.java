@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.controller;
+
+import dev.weir.api.internal.v1.FeedMetadataRequest;
+import dev.weir.api.internal.v1.FeedMetadataResponse;
+import dev.weir.api.internal.v1.HistoryUnavailable;
+import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
+import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
+import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.mailbox.OnDemandTask;
+import dev.weir.metadata.history.ImageLookupResult;
+import dev.weir.metadata.quorum.MetadataQuorum;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+
+import java.util.ArrayDeque;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+
+/// `weir.internal.v1.MetadataFeedService`: this voter's metadata for brokers that do not vote.
+///
+/// **Threading:** one thread of its own encodes and sends.
+///
+/// **Bound:** [#MAX_FEEDS] feeds.
+public final class MetadataFeedGrpcHandler
+        extends MetadataFeedServiceGrpc.MetadataFeedServiceImplBase implements AutoCloseable {
+
+    private static final int MAX_FEEDS = 1_000;
+
+    /// How often a change of leader is looked for that no change of metadata tells of.
+    private static final long LEADER_CHECK_INTERVAL_MS = 250;
+
+    private final MetadataQuorum quorum;
+    private final Executor historyExecutor;
+    private final Set<MetadataFeedStream> feeds = ConcurrentHashMap.newKeySet();
+    private final ScheduledThreadPoolExecutor feedExecutor;
+    private final OnDemandTask leaderCheckTask;
+
+    /// @param quorum this node's part in the quorum
+    /// @param historyExecutor reads the past; bounded
+    public MetadataFeedGrpcHandler(MetadataQuorum quorum, Executor historyExecutor) {
+        this.quorum = quorum;
+        this.historyExecutor = historyExecutor;
+        feedExecutor = new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("feeder"));
+        leaderCheckTask =
+                new OnDemandTask(
+                        feedExecutor,
+                        LEADER_CHECK_INTERVAL_MS,
+                        "the leader is told to feeds",
+                        () -> !feeds.isEmpty(),
+                        () -> feeds.forEach(MetadataFeedStream::signal));
+    }
+
+    @Override
+    public void feedMetadata(
+            FeedMetadataRequest request, StreamObserver<FeedMetadataResponse> responseObserver) {
+        if (request.getNodeId() < 1 || request.getAfterOffset() < 0) {
+            responseObserver.onError(
+                    Status.INVALID_ARGUMENT
+                            .withDescription("node_id and after_offset are needed")
+                            .asRuntimeException());
+            return;
+        }
+        if (feeds.size() >= MAX_FEEDS) {
+            responseObserver.onError(
+                    Status.RESOURCE_EXHAUSTED
+                            .withDescription("this node feeds " + MAX_FEEDS + " brokers already")
+                            .asRuntimeException());
+            return;
+        }
+        var onEnd = new Runnable[1];
+        var feed =
+                new MetadataFeedStream(
+                        quorum,
+                        (ServerCallStreamObserver<FeedMetadataResponse>) responseObserver,
+                        feedExecutor,
+                        () -> onEnd[0].run());
+        onEnd[0] = () -> feeds.remove(feed);
+        feeds.add(feed);
+        leaderCheckTask.wake();
+        feed.start(OptionalLong.of(request.getAfterOffset()));
+    }
+
+    @Override
+    public void readHistoricalImage(
+            ReadHistoricalImageRequest request,
+            StreamObserver<ReadHistoricalImageResponse> responseObserver) {
+        var call = (ServerCallStreamObserver<ReadHistoricalImageResponse>) responseObserver;
+        var responses = new ArrayDeque<ReadHistoricalImageResponse>();
+        var isRead = new boolean[1];
+        // Both run on the readers' one thread: what is read is sent as the transport takes it.
+        Runnable send =
+                () -> {
+                    while (isRead[0] && call.isReady() && !responses.isEmpty()) {
+                        call.onNext(responses.remove());
+                        if (responses.isEmpty()) {
+                            call.onCompleted();
+                        }
+                    }
+                };
+        call.setOnCancelHandler(() -> {});
+        call.setOnReadyHandler(() -> runOnHistoryExecutor(call, send));
+        runOnHistoryExecutor(
+                call,
+                () -> {
+                    read(request, responses);
+                    isRead[0] = true;
+                    send.run();
+                });
+    }
+
+    private void runOnHistoryExecutor(ServerCallStreamObserver<?> call, Runnable work) {
+        try {
+            historyExecutor.execute(
+                    () -> {
+                        try {
+                            work.run();
+                        } catch (RuntimeException e) {
+                            call.onError(
+                                    Status.INTERNAL
+                                            .withDescription("the past cannot be read here")
+                                            .withCause(e)
+                                            .asRuntimeException());
+                        }
+                    });
+        } catch (RejectedExecutionException e) {
+            call.onError(
+                    Status.RESOURCE_EXHAUSTED
+                            .withDescription("too many ask for the past at once")
+                            .asRuntimeException());
+        }
+    }
+
+    private void read(
+            ReadHistoricalImageRequest request, ArrayDeque<ReadHistoricalImageResponse> responses) {
+        switch (quorum.history().imageAt(Math.max(0, request.getAtOffset()))) {
+            case ImageLookupResult.Found(var image) ->
+                    MetadataFeedCodec.encodeImage(image)
+                            .forEach(
+                                    part ->
+                                            responses.add(
+                                                    ReadHistoricalImageResponse.newBuilder()
+                                                            .setImage(part)
+                                                            .build()));
+            case ImageLookupResult.Unavailable(var earliest, var latest) ->
+                    responses.add(
+                            ReadHistoricalImageResponse.newBuilder()
+                                    .setUnavailable(
+                                            HistoryUnavailable.newBuilder()
+                                                    .setEarliest(earliest)
+                                                    .setLatest(latest))
+                                    .build());
+        }
+    }
+
+    @Override
+    public void close() {
+        feedExecutor.shutdownNow();
+    }
+}

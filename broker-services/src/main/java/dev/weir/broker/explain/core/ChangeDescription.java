@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.explain.core;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.MetadataHistoryEntry;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRemoved;
+import dev.weir.metadata.record.BrokerShutdownStarted;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.ConfigRemoved;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.DirectoryFailed;
+import dev.weir.metadata.record.DirectoryRestored;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataChangeAuthor;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.metadata.record.TopicDeleted;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/// One change of the metadata as a sentence: who did what, and what was before.
+///
+/// @param text on one line
+/// @param detail what else is to be known; may be empty
+/// @param topics that it is about
+/// @param nodes that it is about
+public record ChangeDescription(
+        String text, String detail, List<String> topics, List<Integer> nodes) {
+
+    private static final String ANONYMOUS = "anonymous";
+
+    /// @return empty for what only concerns the cluster's own bookkeeping
+    public static Optional<ChangeDescription> of(MetadataHistoryEntry change) {
+        var records = change.batch().records();
+        var actor = actor(change.batch().author());
+        var first = records.getFirst();
+        return switch (first) {
+            case TopicCreated(var id, var name) ->
+                    change.after()
+                            .topics()
+                            .topic(id)
+                            .map(
+                                    topic ->
+                                            topic(
+                                                    actor + " made " + name + describeSize(topic),
+                                                    name));
+            case TopicDeleted(var id) ->
+                    change.before().topics().topic(id).map(topic -> topicDeleted(actor, topic));
+            case PartitionCreated created -> partitionsAdded(actor, created, change);
+            case ConfigSet set when TopicDefaults.isReserved(set.key()) -> Optional.empty();
+            case ConfigSet _, ConfigRemoved _ -> Optional.of(configs(actor, records, change));
+            case RecordsDeleted deleted ->
+                    name(deleted.topicId(), change)
+                            .map(name -> topic(actor + " deleted records of " + name, name));
+            case PartitionChanged _ -> PartitionChangeSummary.of(records, change);
+            default -> ofNode(actor, first, change.before());
+        };
+    }
+
+    private static String actor(Optional<MetadataChangeAuthor> author) {
+        return author.map(
+                        changeAuthor ->
+                                changeAuthor.principal().equals(ANONYMOUS)
+                                        ? "Somebody at "
+                                                + (changeAuthor.host().isEmpty()
+                                                        ? "?"
+                                                        : changeAuthor.host())
+                                        : changeAuthor.principal())
+                .orElse("The cluster");
+    }
+
+    private static String describeSize(TopicImage topic) {
+        int replicas =
+                topic.partitions().isEmpty() ? 0 : topic.partitions().getFirst().replicas().size();
+        return ", "
+                + FindingText.partitions(topic.partitions().size())
+                + ", "
+                + replicas
+                + (replicas == 1 ? " replica" : " replicas");
+    }
+
+    static ChangeDescription topic(String text, String name) {
+        return new ChangeDescription(text, "", List.of(name), List.of());
+    }
+
+    private static ChangeDescription topicDeleted(String actor, TopicImage topic) {
+        return new ChangeDescription(
+                actor + " deleted " + topic.name(),
+                "It had " + describeSize(topic).substring(2) + ".",
+                List.of(topic.name()),
+                List.of());
+    }
+
+    private static Optional<ChangeDescription> partitionsAdded(
+            String actor, PartitionCreated created, MetadataHistoryEntry change) {
+        var id = created.topicId();
+        var before = change.before().topics().topic(id);
+        return change.after()
+                .topics()
+                .topic(id)
+                .map(
+                        topic ->
+                                topic(
+                                        actor
+                                                + " gave "
+                                                + topic.name()
+                                                + " "
+                                                + FindingText.partitions(topic.partitions().size())
+                                                + before.map(
+                                                                previous ->
+                                                                        ", not "
+                                                                                + previous.partitions()
+                                                                                        .size())
+                                                        .orElse(""),
+                                        topic.name()));
+    }
+
+    private static ChangeDescription configs(
+            String actor, List<MetadataRecord> records, MetadataHistoryEntry change) {
+        var parts = new ArrayList<String>();
+        var topics = new ArrayList<String>();
+        for (var record : records) {
+            switch (record) {
+                case ConfigSet(var scope, var key, var value) ->
+                        parts.add(
+                                key
+                                        + scope(scope, change, topics)
+                                        + " to "
+                                        + value(key, value)
+                                        + previousValue(scope, key, change.before()));
+                case ConfigRemoved(var scope, var key) ->
+                        parts.add(
+                                key
+                                        + scope(scope, change, topics)
+                                        + " to its default"
+                                        + previousValue(scope, key, change.before()));
+                default -> {
+                    // Nothing else comes with settings.
+                }
+            }
+        }
+        return new ChangeDescription(
+                actor + " set " + String.join("; ", parts),
+                "",
+                topics.stream().distinct().toList(),
+                List.of());
+    }
+
+    private static String scope(
+            ConfigScope scope, MetadataHistoryEntry change, List<String> topics) {
+        return switch (scope) {
+            case ConfigScope.Cluster() -> " of the cluster";
+            case ConfigScope.Broker(int node) -> " of node " + node;
+            case ConfigScope.Group(var name) -> " of group " + FindingText.shellQuote(name);
+            case ConfigScope.Topic(var id) ->
+                    name(id, change)
+                            .map(
+                                    name -> {
+                                        topics.add(name);
+                                        return " of " + name;
+                                    })
+                            .orElse("");
+        };
+    }
+
+    private static String previousValue(ConfigScope scope, String key, ClusterImage before) {
+        return before.configs()
+                .explicitValue(scope, key)
+                .map(old -> ", not " + value(key, old))
+                .orElse("");
+    }
+
+    /// `14 days` for a time in milliseconds.
+    private static String value(String key, String value) {
+        try {
+            return key.endsWith(".ms") && Long.parseLong(value) > 0
+                    ? FindingText.duration(Long.parseLong(value))
+                    : value;
+        } catch (NumberFormatException e) {
+            return value;
+        }
+    }
+
+    static Optional<String> name(UUID topicId, MetadataHistoryEntry change) {
+        return change.after()
+                .topics()
+                .topic(topicId)
+                .or(() -> change.before().topics().topic(topicId))
+                .map(TopicImage::name);
+    }
+
+    private static Optional<ChangeDescription> ofNode(
+            String actor, MetadataRecord record, ClusterImage before) {
+        return switch (record) {
+            case BrokerRegistered(var registration) -> {
+                int node = registration.nodeId();
+                boolean isKnown = before.brokers().broker(node).isPresent();
+                yield node("Node " + node + (isKnown ? " started again" : " joined"), node);
+            }
+            case BrokerFenced(int node, _) -> node("Node " + node + " is not heard", node);
+            case BrokerUnfenced(int node, _) -> node("Node " + node + " serves", node);
+            case BrokerShutdownStarted(int node, _) ->
+                    node("Node " + node + " is being stopped", node);
+            case BrokerRemoved(int node, _) -> node(actor + " removed node " + node, node);
+            case DirectoryFailed(int node, _) -> node("A disk of node " + node + " failed", node);
+            case DirectoryRestored(int node, _) ->
+                    node("A disk of node " + node + " is back", node);
+            case FeatureLevelSet(_, int level) ->
+                    Optional.of(
+                            new ChangeDescription(
+                                    "The cluster speaks version " + level,
+                                    "",
+                                    List.of(),
+                                    List.of()));
+            default -> Optional.empty();
+        };
+    }
+
+    private static Optional<ChangeDescription> node(String text, int node) {
+        return Optional.of(new ChangeDescription(text, "", List.of(), List.of(node)));
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.explain.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.MetadataHistoryEntry;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/// What happened to partitions, in one sentence however many there are.
+final class PartitionChangeSummary {
+
+    private final List<String> isrShrunk = new ArrayList<>();
+    private final List<String> isrExpanded = new ArrayList<>();
+    private final List<String> leaderChanged = new ArrayList<>();
+    private final List<String> leaderless = new ArrayList<>();
+    private final TreeSet<String> topics = new TreeSet<>();
+    private final TreeSet<Integer> removedReplicas = new TreeSet<>();
+    private final TreeSet<Integer> addedReplicas = new TreeSet<>();
+    private final TreeSet<Integer> leaders = new TreeSet<>();
+
+    private PartitionChangeSummary() {}
+
+    static Optional<ChangeDescription> of(
+            List<MetadataRecord> records, MetadataHistoryEntry change) {
+        var summary = new PartitionChangeSummary();
+        for (var record : records) {
+            if (record instanceof PartitionChanged changed) {
+                var id = new TopicIdPartition(changed.topicId(), changed.partition());
+                var name = ChangeDescription.name(id.topicId(), change);
+                var before = change.before().topics().partition(id);
+                var after = change.after().topics().partition(id);
+                if (name.isPresent() && before.isPresent() && after.isPresent()) {
+                    summary.add(
+                            name.get(),
+                            name.get() + "-" + id.partition(),
+                            before.get(),
+                            after.get());
+                }
+            }
+        }
+        return summary.text()
+                .map(
+                        text ->
+                                new ChangeDescription(
+                                        text, "", List.copyOf(summary.topics), summary.nodes()));
+    }
+
+    private void add(String topic, String name, PartitionState before, PartitionState after) {
+        boolean isRelevant = false;
+        if (!before.leader().equals(after.leader())) {
+            isRelevant = true;
+            if (after.leader().isPresent()) {
+                leaderChanged.add(name);
+                leaders.add(after.leader().getAsInt());
+            } else {
+                leaderless.add(name);
+            }
+        }
+        // Who looks for what happened is not helped by how the cluster's own topics follow.
+        boolean isInternal = TopicNameValidator.isInternal(topic);
+        for (int node : before.isr()) {
+            if (!isInternal && !after.isr().contains(node)) {
+                isrShrunk.add(name);
+                removedReplicas.add(node);
+                isRelevant = true;
+            }
+        }
+        for (int node : after.isr()) {
+            if (!isInternal && !before.isr().contains(node)) {
+                isrExpanded.add(name);
+                addedReplicas.add(node);
+                isRelevant = true;
+            }
+        }
+        if (isRelevant) {
+            topics.add(topic);
+        }
+    }
+
+    private List<Integer> nodes() {
+        var nodes = new TreeSet<>(removedReplicas);
+        nodes.addAll(addedReplicas);
+        nodes.addAll(leaders);
+        return List.copyOf(nodes);
+    }
+
+    private Optional<String> text() {
+        if (!leaderless.isEmpty()) {
+            return Optional.of("Nobody leads " + partitions(leaderless));
+        }
+        if (!leaderChanged.isEmpty()) {
+            return Optional.of(
+                    FindingText.capitalize(FindingText.nodes(leaders))
+                            + (leaders.size() == 1 ? " leads " : " lead ")
+                            + partitions(leaderChanged)
+                            + " now");
+        }
+        if (!isrShrunk.isEmpty()) {
+            return Optional.of(
+                    FindingText.capitalize(FindingText.nodes(removedReplicas))
+                            + " left the ISR of "
+                            + partitions(isrShrunk));
+        }
+        if (!isrExpanded.isEmpty()) {
+            return Optional.of(
+                    FindingText.capitalize(FindingText.nodes(addedReplicas))
+                            + (addedReplicas.size() == 1 ? " is" : " are")
+                            + " in sync in "
+                            + partitions(isrExpanded));
+        }
+        return Optional.empty();
+    }
+
+    private static String partitions(List<String> names) {
+        return names.size() <= 2
+                ? String.join(" and ", names)
+                : FindingText.partitions((int) names.stream().distinct().count());
+    }
+}

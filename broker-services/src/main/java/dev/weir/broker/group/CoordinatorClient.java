@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.routing.LeaderCall;
+import dev.weir.broker.routing.LeaderQuery;
+import dev.weir.broker.routing.RemoteQuery;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/// Single questions to a group's coordinator, wherever it is.
+///
+/// @param router finds it
+/// @param partitions the node's replicas
+public record CoordinatorClient(GroupRouter router, PartitionRegistry partitions) {
+
+    /// One question.
+    ///
+    /// @param event what it is to a coordinator here, made for the call's number
+    /// @param resultMapper from what a coordinator here says; called by its thread
+    /// @param remote the same question to another node
+    public record Request<A>(
+            String group,
+            LongFunction<GroupEvent> event,
+            Function<GroupEffect, CompletionStage<A>> resultMapper,
+            RemoteQuery<A> remote) {}
+
+    /// The group that a coordinator was asked for.
+    public static GroupSnapshot snapshotOf(GroupEffect effect) {
+        if (effect instanceof GroupEffect.DescribeResponse(_, var group)) {
+            return group;
+        }
+        throw new IllegalStateException("a group was asked for, not " + effect);
+    }
+
+    /// Asks, again while the coordinator changes. The group may be new.
+    ///
+    /// @return fails with an [ApiException]
+    public <A> CompletionStage<A> call(RequestContext caller, Request<A> request) {
+        return call(caller, request, router::partition, ApiLimits.ACK_TIMEOUT_MS);
+    }
+
+    /// The same of a group that must have been there before, for so long at most.
+    public <A> CompletionStage<A> callExisting(
+            RequestContext caller, Request<A> request, long maxTimeoutMs) {
+        return call(caller, request, router::partitionOfExisting, maxTimeoutMs);
+    }
+
+    private <A> CompletionStage<A> call(
+            RequestContext caller,
+            Request<A> request,
+            Function<String, CompletableFuture<TopicIdPartition>> route,
+            long maxTimeoutMs) {
+        var result = new CompletableFuture<A>();
+        if (caller.isForwarded()) {
+            callLocal(request, result, error -> reject(result, error));
+            return result;
+        }
+        long nowMs = StreamTimer.nowMs();
+        long deadlineMs = nowMs + caller.timeoutMs(nowMs, maxTimeoutMs);
+        return route.apply(request.group)
+                .thenCompose(
+                        partition -> {
+                            var subject =
+                                    new LeaderCall.Target(
+                                            caller.principal(),
+                                            partition,
+                                            errors(partition),
+                                            deadlineMs);
+                            new LeaderCall<>(
+                                            router.forwarding(),
+                                            partitions,
+                                            subject,
+                                            new LeaderQuery<>(
+                                                    (_, rejection) ->
+                                                            callLocal(request, result, rejection),
+                                                    request.remote,
+                                                    result))
+                                    .start();
+                            return result;
+                        });
+    }
+
+    private static PartitionErrors errors(TopicIdPartition partition) {
+        return new PartitionErrors(OffsetsTopic.NAME, partition.partition(), OptionalInt.empty());
+    }
+
+    private static void reject(CompletableFuture<?> result, ApiError error) {
+        result.completeExceptionally(new ApiException(error));
+    }
+
+    private <A> void callLocal(
+            Request<A> request, CompletableFuture<A> result, Consumer<ApiError> onNotCoordinator) {
+        long callId = router.coordinator().nextCallId();
+        router.coordinator()
+                .submit(
+                        request.group,
+                        callId,
+                        request.event.apply(callId),
+                        new GroupListener() {
+
+                            @Override
+                            public void onEffect(GroupEffect effect) {
+                                if (effect instanceof GroupEffect.StatusResponse(_, var rejection)
+                                        && rejection.isPresent()) {
+                                    reject(
+                                            result,
+                                            GroupApiErrors.of(rejection.get(), request.group));
+                                } else {
+                                    request.resultMapper
+                                            .apply(effect)
+                                            .whenComplete(
+                                                    (response, failure) ->
+                                                            complete(result, response, failure));
+                                }
+                            }
+
+                            @Override
+                            public void onNotCoordinator() {
+                                onNotCoordinator.accept(
+                                        GroupApiErrors.notCoordinator(
+                                                request.group, router.metadata().image()));
+                            }
+                        });
+    }
+
+    private static <A> void complete(
+            CompletableFuture<A> result, A response, @Nullable Throwable failure) {
+        if (failure == null) {
+            result.complete(response);
+        } else {
+            result.completeExceptionally(failure);
+        }
+    }
+}

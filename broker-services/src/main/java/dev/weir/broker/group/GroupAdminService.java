@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.routing.LogBoundsFetcher;
+import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/// Lists, describes and deletes groups, and sets their offsets, wherever they are coordinated.
+/// Stateless.
+///
+/// All calls fail, or throw, an [ApiException] when they are refused.
+public final class GroupAdminService {
+
+    private final GroupRouter groupRouter;
+    private final PartitionRouter router;
+    private final RemoteCoordinatorClient remote;
+    private final CoordinatorClient coordinatorClient;
+    private final LogBoundsFetcher bounds;
+
+    public GroupAdminService(
+            GroupRouter groupRouter, PartitionRouter router, RemoteCoordinatorClient remote) {
+        this.groupRouter = groupRouter;
+        this.router = router;
+        this.remote = remote;
+        this.coordinatorClient = new CoordinatorClient(groupRouter, router.partitions());
+        this.bounds = new LogBoundsFetcher(groupRouter.forwarding(), router.partitions());
+    }
+
+    /// The groups that the caller may see, by name. For another node, those that this one
+    /// coordinates.
+    public CompletionStage<List<GroupSummary>> list(RequestContext caller) {
+        if (caller.isForwarded()) {
+            return listLocal().thenApply(GroupAdminService::byName);
+        }
+        int localNodeId = groupRouter.forwarding().nodeId();
+        var lists =
+                groupRouter.coordinatorNodes().stream()
+                        .map(
+                                nodeId ->
+                                        nodeId == localNodeId
+                                                ? listLocal()
+                                                : remote.list(nodeId, caller.principal()))
+                        .toList();
+        return CompletableFuture.allOf(lists.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        _ ->
+                                byName(
+                                        lists.stream()
+                                                .flatMap(list -> list.join().stream())
+                                                .filter(group -> isVisibleTo(caller, group))
+                                                .toList()));
+    }
+
+    private boolean isVisibleTo(RequestContext caller, GroupSummary group) {
+        return groupRouter.access().mayDescribeGroup(caller, group.group());
+    }
+
+    private static List<GroupSummary> byName(List<GroupSummary> groups) {
+        return groups.stream().sorted(Comparator.comparing(GroupSummary::group)).toList();
+    }
+
+    private CompletableFuture<List<GroupSummary>> listLocal() {
+        return groupRouter
+                .coordinator()
+                .groups()
+                .thenApply(
+                        groups ->
+                                groups
+                                        .orElseThrow(
+                                                () ->
+                                                        new ApiException(
+                                                                GroupApiErrors
+                                                                        .coordinatorUnavailable(
+                                                                                groupRouter
+                                                                                        .forwarding()
+                                                                                        .nodeId())))
+                                        .stream()
+                                        .map(GroupSummary::of)
+                                        .toList());
+    }
+
+    public CompletionStage<GroupDetails> describe(String group, RequestContext caller) {
+        validateAndAuthorize(group, caller, Operation.DESCRIBE);
+        var description =
+                coordinatorClient.callExisting(
+                        caller,
+                        new CoordinatorClient.Request<>(
+                                group,
+                                GroupEvent.DescribeGroup::new,
+                                effect ->
+                                        CompletableFuture.completedStage(
+                                                GroupDetails.of(
+                                                        CoordinatorClient.snapshotOf(effect),
+                                                        groupRouter.forwarding().nodeId(),
+                                                        groupRouter.metadata().image())),
+                                remote.describe(group)),
+                        ApiLimits.ACK_TIMEOUT_MS);
+        // The node that a client asked adds what the partitions' leaders know.
+        return caller.isForwarded()
+                ? description
+                : description.thenCompose(found -> withBounds(found, caller.principal()));
+    }
+
+    private CompletionStage<GroupDetails> withBounds(GroupDetails group, Principal principal) {
+        var image = groupRouter.metadata().image();
+        var partitions =
+                group.partitions().stream().flatMap(each -> each.id(image).stream()).toList();
+        return bounds.fetch(partitions, principal)
+                .thenApply(knownBounds -> group.withBounds(image, knownBounds));
+    }
+
+    /// Forgets a group without members.
+    public CompletionStage<Void> delete(String group, RequestContext caller) {
+        validateAndAuthorize(group, caller, Operation.DELETE);
+        return coordinatorClient.callExisting(
+                caller,
+                new CoordinatorClient.Request<>(
+                        group,
+                        GroupEvent.DeleteGroup::new,
+                        _ -> CompletableFuture.completedStage(null),
+                        remote.delete(group)),
+                ApiLimits.ACK_TIMEOUT_MS);
+    }
+
+    /// How far a group is to have got in a partition.
+    public record OffsetToSet(PartitionKey partition, CommittedOffset offset) {}
+
+    /// Sets offsets of partitions that no member has. The group may be new.
+    ///
+    /// @param removed partitions whose offsets are forgotten
+    public CompletionStage<Void> setOffsets(
+            String group,
+            Collection<OffsetToSet> requested,
+            Collection<PartitionKey> removed,
+            RequestContext caller) {
+        validateAndAuthorize(group, caller, Operation.ALTER);
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+        for (var each : requested) {
+            var partition = partition(each.partition, caller);
+            GroupApiErrors.requireOffset(each.offset);
+            offsets.put(partition, each.offset);
+        }
+        var removedPartitions = new TreeSet<TopicIdPartition>();
+        removed.forEach(each -> removedPartitions.add(partition(each, caller)));
+        return coordinatorClient.call(
+                caller,
+                new CoordinatorClient.Request<>(
+                        group,
+                        callId -> new GroupEvent.AlterOffsets(callId, offsets, removedPartitions),
+                        _ -> CompletableFuture.completedStage(null),
+                        remote.setOffsets(group, offsets, removedPartitions)));
+    }
+
+    private TopicIdPartition partition(PartitionKey key, RequestContext caller) {
+        var topic = router.topic(key.topic(), caller, Operation.READ);
+        return new TopicIdPartition(
+                topic.topicId(), PartitionRouter.partition(topic, key.number()));
+    }
+
+    private void validateAndAuthorize(String group, RequestContext caller, Operation operation) {
+        GroupApiErrors.requireName(group);
+        groupRouter.access().requireGroup(caller, operation, group);
+    }
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import dev.weir.broker.group.core.GroupCoordinatorShard;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupTime;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.timing.PauseDetector;
+import dev.weir.metadata.watch.ImageListener;
+import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/// Coordinates the groups whose partition of [OffsetsTopic] this node leads.
+///
+/// **Threading:** any thread may call; everything is done, and every listener called, on one thread
+/// of its own. Groups need little of it: their members' records go another way.
+///
+/// **Bound:** its queue holds what streams and calls have under way, which their owners bound.
+public final class GroupCoordinator implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinator.class);
+
+    /// The longest pause between two checks for timeouts. A known deadline shortens it.
+    private static final long TICK_MS = 100;
+
+    /// How often offsets are looked through for those that nobody came back for.
+    private static final long EXPIRY_CHECK_INTERVAL_MS = 10 * 60 * 1000L;
+
+    private final int nodeId;
+    private final MetadataSource metadata;
+    private final PartitionRegistry partitions;
+    private final GroupSettings settings;
+    private final GroupMemoryBudget memory;
+    private final BooleanSupplier mayExpire;
+    private final ScheduledThreadPoolExecutor executor;
+    private final Map<Integer, ShardRuntime> shards = new HashMap<>();
+    private final AtomicLong lastCallId = new AtomicLong();
+    private final AtomicBoolean isImagePending = new AtomicBoolean();
+    private final ImageSubscription subscription;
+    private boolean isTickScheduled;
+
+    /// Begins to follow the metadata.
+    ///
+    /// @param nodeId this node
+    /// @param partitions the node's replicas
+    /// @param memory bounds the groups of all partitions together
+    /// @param mayExpire whether the node's wall clock may decide that something is old
+    public GroupCoordinator(
+            int nodeId,
+            MetadataSource metadata,
+            PartitionRegistry partitions,
+            GroupSettings settings,
+            GroupMemoryBudget memory,
+            BooleanSupplier mayExpire) {
+        this.memory = memory;
+        this.mayExpire = mayExpire;
+        this.nodeId = nodeId;
+        this.metadata = metadata;
+        this.partitions = partitions;
+        this.settings = settings;
+        executor =
+                new ScheduledThreadPoolExecutor(
+                        1,
+                        new NamedThreadFactory("groups"),
+                        new ThreadPoolExecutor.DiscardPolicy());
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        var _ =
+                executor.scheduleWithFixedDelay(
+                        () -> execute(() -> shards.values().forEach(ShardRuntime::tick)),
+                        EXPIRY_CHECK_INTERVAL_MS,
+                        EXPIRY_CHECK_INTERVAL_MS,
+                        TimeUnit.MILLISECONDS);
+        subscription = metadata.subscribe(new MetadataListener());
+    }
+
+    /// Gives a stream or call its number.
+    public long nextCallId() {
+        return lastCallId.incrementAndGet();
+    }
+
+    /// Tells a group's coordinator of an event.
+    ///
+    /// @param event made for the number of the stream or call
+    /// @param listener hears all that comes of it, and of later events with the same number; or
+    ///   that this node does not coordinate the group
+    public void submit(String group, long callId, GroupEvent event, GroupListener listener) {
+        execute(
+                () -> {
+                    var shard =
+                            OffsetsTopic.find(metadata.image())
+                                    .map(topic -> OffsetsTopic.partitionOf(group, topic))
+                                    .map(partition -> shards.get(partition.partition()))
+                                    .filter(ShardRuntime::isActive);
+                    if (shard.isPresent()) {
+                        shard.get().submit(group, callId, event, listener);
+                        scheduleTick();
+                    } else {
+                        listener.onNotCoordinator();
+                    }
+                });
+    }
+
+    /// All groups whose partition this node leads; empty while it still reads some of them.
+    public CompletableFuture<Optional<List<GroupSnapshot>>> groups() {
+        var groups = new CompletableFuture<Optional<List<GroupSnapshot>>>();
+        execute(
+                () ->
+                        groups.complete(
+                                isCoordinatingAll()
+                                        ? Optional.of(
+                                                shards.values().stream()
+                                                        .flatMap(
+                                                                shard -> shard.snapshots().stream())
+                                                        .toList())
+                                        : Optional.empty()));
+        return groups;
+    }
+
+    private boolean isCoordinatingAll() {
+        var partitions = OffsetsTopic.partitions(metadata.image());
+        for (int i = 0; i < partitions.size(); i++) {
+            var shard = shards.get(i);
+            boolean isCoordinated = shard != null && shard.isActive();
+            if (partitions.get(i).isLedBy(nodeId) != isCoordinated) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Ends all coordination here. Streams hear that their group has moved.
+    @Override
+    public void close() {
+        subscription.close();
+        execute(() -> shards.values().forEach(ShardRuntime::close));
+        executor.shutdown();
+    }
+
+    private void execute(Runnable task) {
+        executor.execute(
+                () -> {
+                    try {
+                        task.run();
+                    } catch (RuntimeException e) {
+                        LOG.error("a coordinator of groups failed", e);
+                    }
+                });
+    }
+
+    private void applyLatestImage() {
+        isImagePending.set(false);
+        var image = metadata.image();
+        OffsetsTopic.find(image)
+                .ifPresent(
+                        topic -> {
+                            for (int i = 0; i < topic.partitions().size(); i++) {
+                                updateLeadership(new TopicIdPartition(topic.topicId(), i), image);
+                            }
+                        });
+        shards.values().forEach(shard -> shard.onImage(image));
+    }
+
+    private void updateLeadership(TopicIdPartition id, ClusterImage image) {
+        var state =
+                image.topics().topic(id.topicId()).orElseThrow().partitions().get(id.partition());
+        var shard = shards.get(id.partition());
+        boolean isLeader = state.isLedBy(nodeId);
+        boolean isCurrent =
+                shard != null && !shard.isClosed() && shard.leaderEpoch() == state.leaderEpoch();
+        if (isLeader && isCurrent) {
+            return;
+        }
+        if (shard != null) {
+            if (!shard.isClosed()) {
+                shard.close();
+            }
+            if (shard.isAppending() && shard.leaderEpoch() == state.leaderEpoch()) {
+                scheduleTick();
+                return;
+            }
+            shards.remove(id.partition());
+        }
+        if (isLeader) {
+            partitions
+                    .find(id)
+                    .ifPresentOrElse(
+                            replica -> {
+                                var next =
+                                        new ShardRuntime(
+                                                replica,
+                                                state.leaderEpoch(),
+                                                metadata,
+                                                new GroupCoordinatorShard(settings, memory),
+                                                executor,
+                                                this::now,
+                                                this::scheduleTick);
+                                shards.put(id.partition(), next);
+                                next.start();
+                            },
+                            this::scheduleTick);
+        }
+    }
+
+    private void scheduleTick() {
+        scheduleTickIn(TICK_MS);
+    }
+
+    private void scheduleTickIn(long delayMs) {
+        if (!isTickScheduled) {
+            isTickScheduled = true;
+            var _ = executor.schedule(() -> execute(this::tick), delayMs, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void tick() {
+        isTickScheduled = false;
+        long nowMs = now().nowMs();
+        for (var shard : List.copyOf(shards.values())) {
+            if (shard.deadlineMs() <= nowMs) {
+                shard.tick();
+            }
+        }
+        applyLatestImage();
+        long deadlineMs =
+                shards.values().stream()
+                        .mapToLong(ShardRuntime::deadlineMs)
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+        if (deadlineMs < Long.MAX_VALUE) {
+            scheduleTickIn(deadlineMs > nowMs ? Math.min(TICK_MS, deadlineMs - nowMs) : TICK_MS);
+        }
+    }
+
+    private GroupTime now() {
+        return new GroupTime(
+                // Members cannot be heard while this process is paused.
+                PauseDetector.instance().runningMs(),
+                System.currentTimeMillis(),
+                mayExpire.getAsBoolean());
+    }
+
+    /// Follows the newest image only, however many come at once.
+    private final class MetadataListener implements ImageListener {
+
+        @Override
+        public void onSnapshot(ClusterImage image) {
+            onImageChanged();
+        }
+
+        @Override
+        public void onDelta(ClusterImage image, ImageDelta delta) {
+            onImageChanged();
+        }
+
+        private void onImageChanged() {
+            if (isImagePending.compareAndSet(false, true)) {
+                execute(GroupCoordinator.this::applyLatestImage);
+            }
+        }
+    }
+}

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import dev.weir.broker.group.core.GroupRecord;
+import dev.weir.log.LogSlice;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
+import dev.weir.record.RecordBatches;
+import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
+import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
+import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.Partition;
+import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.ProduceOutcome;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/// One partition of [OffsetsTopic] in the hands of its leader's coordinator: reads it whole, then
+/// appends to it, for one leader epoch.
+///
+/// **Threading:** the coordinators' thread; everything it reports comes there too.
+final class GroupLog {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
+
+    private static final int READ_BYTES = 1024 * 1024;
+
+    /// Below what a topic takes, with room for the header.
+    private static final int MAX_BATCH_BYTES = 1024 * 1024 - 8 * 1024;
+
+    private static final long RETRY_MS = 50;
+
+    private final Partition partition;
+    private final int leaderEpoch;
+    private final ScheduledExecutorService executor;
+    private final Consumer<String> onFailure;
+    private boolean isAppending;
+    private boolean isClosed;
+
+    /// @param leaderEpoch in which this node leads; what is appended in another one is refused
+    /// @param onFailure the partition cannot be used any more in this epoch, and why; what was
+    ///   being appended may or may not be there
+    GroupLog(
+            Partition partition,
+            int leaderEpoch,
+            ScheduledExecutorService executor,
+            Consumer<String> onFailure) {
+        this.partition = partition;
+        this.leaderEpoch = leaderEpoch;
+        this.executor = executor;
+        this.onFailure = onFailure;
+    }
+
+    /// Whether an append has no outcome yet. As long as one has none, nobody may read the log to go
+    /// on from there: it would appear behind the reader.
+    boolean isAppending() {
+        return isAppending;
+    }
+
+    /// Nothing is read or appended any more, and nothing reported.
+    void close() {
+        isClosed = true;
+    }
+
+    /// Reads everything that earlier leaders wrote and that may ever be committed.
+    void read(Consumer<GroupRecordCodec.StoredRecord> sink, Runnable onEnd) {
+        // The answer waits for the high watermark to reach this epoch's start: nothing of an
+        // earlier leader can appear after it.
+        partition.listOffsets(
+                new OffsetQuery.Latest(),
+                OptionalInt.of(leaderEpoch),
+                outcome -> executor.execute(() -> onEndOffset(outcome, sink, onEnd)));
+    }
+
+    private void onEndOffset(
+            ListOffsetsOutcome outcome,
+            Consumer<GroupRecordCodec.StoredRecord> sink,
+            Runnable onEnd) {
+        switch (outcome) {
+            case ListOffsetsOutcome.Found found ->
+                    readFrom(found.logStartOffset(), found.offset(), sink, onEnd);
+            case ListOffsetsOutcome.HighWatermarkNotReady _, ListOffsetsOutcome.Overloaded _ ->
+                    retryLater(() -> read(sink, onEnd));
+            case ListOffsetsOutcome.Rejected(var hint) when hint.leaderEpoch() < leaderEpoch ->
+                    // The replica has not heard of its leadership yet.
+                    retryLater(() -> read(sink, onEnd));
+            case ListOffsetsOutcome.Rejected _,
+                    ListOffsetsOutcome.Unknown _,
+                    ListOffsetsOutcome.Corrupt _,
+                    ListOffsetsOutcome.LogDirOffline _,
+                    ListOffsetsOutcome.Failed _,
+                    ListOffsetsOutcome.Closed _ ->
+                    onFailure.accept(outcome.toString());
+        }
+    }
+
+    private void readFrom(
+            long from, long end, Consumer<GroupRecordCodec.StoredRecord> sink, Runnable onEnd) {
+        if (from >= end) {
+            onEnd.run();
+            return;
+        }
+        partition.fetch(
+                new FetchParams(from, READ_BYTES, OptionalInt.of(leaderEpoch), false),
+                outcome -> executor.execute(() -> onFetched(outcome, from, end, sink, onEnd)));
+    }
+
+    private void onFetched(
+            FetchOutcome outcome,
+            long from,
+            long end,
+            Consumer<GroupRecordCodec.StoredRecord> sink,
+            Runnable onEnd) {
+        switch (outcome) {
+            case FetchOutcome.Data data -> {
+                try {
+                    decode(data.slice(), from, sink);
+                } catch (RecordFormatException | InvalidProtocolBufferException e) {
+                    onFailure.accept("the groups' records cannot be read: " + e.getMessage());
+                    return;
+                } finally {
+                    data.slice().release();
+                }
+                readFrom(data.slice().nextOffset(), end, sink, onEnd);
+            }
+            case FetchOutcome.Overloaded _ -> retryLater(() -> readFrom(from, end, sink, onEnd));
+            case FetchOutcome.OffsetOutOfRange _,
+                    FetchOutcome.Rejected _,
+                    FetchOutcome.Corrupt _,
+                    FetchOutcome.LogDirOffline _,
+                    FetchOutcome.Failed _,
+                    FetchOutcome.Closed _ ->
+                    onFailure.accept(outcome.toString());
+        }
+    }
+
+    private static void decode(
+            LogSlice slice, long from, Consumer<GroupRecordCodec.StoredRecord> sink)
+            throws InvalidProtocolBufferException {
+        for (var batch : RecordBatches.in(slice.buffer())) {
+            if (batch.isControl()) {
+                continue;
+            }
+            for (var records = RecordReader.open(batch); records.hasNext(); ) {
+                var record = records.next();
+                var key = record.key();
+                if (key != null && record.offset() >= from) {
+                    sink.accept(GroupRecordCodec.decode(key, record.value()));
+                }
+            }
+        }
+    }
+
+    /// Appends records in their order.
+    ///
+    /// @param metadataOffset of the image on which they were decided
+    /// @param onCommitted all of them are, as durable as the topic says
+    void append(List<GroupRecord> records, long metadataOffset, long wallMs, Runnable onCommitted) {
+        var batches = new ArrayDeque<ByteBuffer>();
+        var builder = new RecordBatchBuilder(Compression.NONE, MAX_BATCH_BYTES);
+        for (var record : records) {
+            var key = GroupRecordCodec.key(record);
+            var value = GroupRecordCodec.value(record, metadataOffset);
+            if (!builder.tryAppend(wallMs, key, value, List.of())) {
+                batches.add(builder.build());
+                builder = new RecordBatchBuilder(Compression.NONE, MAX_BATCH_BYTES);
+                if (!builder.tryAppend(wallMs, key, value, List.of())) {
+                    throw new IllegalStateException(
+                            "a record of " + record.key() + " is larger than a batch");
+                }
+            }
+        }
+        batches.add(builder.build());
+        appendNext(batches, onCommitted);
+    }
+
+    private void appendNext(Queue<ByteBuffer> batches, Runnable onCommitted) {
+        var batch = batches.peek();
+        if (batch == null) {
+            onCommitted.run();
+            return;
+        }
+        isAppending = true;
+        // Waits for as long as this node leads: there is nothing else to do with a decision.
+        partition.produce(
+                new ProduceParams(
+                        batch.duplicate(), Acks.ALL, OptionalInt.of(leaderEpoch), Long.MAX_VALUE),
+                outcome -> executor.execute(() -> onAppended(outcome, batches, onCommitted)));
+    }
+
+    private void onAppended(
+            ProduceOutcome outcome, Queue<ByteBuffer> batches, Runnable onCommitted) {
+        switch (outcome) {
+            case ProduceOutcome.Accepted _ -> {
+                batches.remove();
+                appendNext(batches, onCommitted);
+            }
+            case ProduceOutcome.NotEnoughReplicas _,
+                    ProduceOutcome.Overloaded _,
+                    ProduceOutcome.LogDirFull _ -> {
+                LOG.atDebug()
+                        .addKeyValue("partition", partition.id())
+                        .addKeyValue("cause", outcome)
+                        .log("Groups wait until their records are taken");
+                retryLater(() -> appendNext(batches, onCommitted));
+            }
+            default -> onFailure.accept(outcome.toString());
+        }
+    }
+
+    private void retryLater(Runnable task) {
+        var _ =
+                executor.schedule(
+                        () -> {
+                            if (!isClosed) {
+                                task.run();
+                            }
+                        },
+                        RETRY_MS,
+                        TimeUnit.MILLISECONDS);
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.core.GroupEvent;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/// Single questions to this node's own coordinator. Who knows which node coordinates a group asks
+/// there.
+///
+/// @param router to the coordinator, and the newest image
+record LocalCoordinatorClient(GroupRouter router) {
+
+    /// @param event made for the call's number
+    /// @param resultMapper called by the coordinators' thread
+    /// @return fails with an [ApiException]: what the coordinator refuses, and `NOT_COORDINATOR`
+    <A> CompletableFuture<A> call(
+            String group, LongFunction<GroupEvent> event, Function<GroupEffect, A> resultMapper) {
+        long callId = router.coordinator().nextCallId();
+        return call(group, callId, event.apply(callId), resultMapper);
+    }
+
+    <A> CompletableFuture<A> call(
+            String group, long callId, GroupEvent event, Function<GroupEffect, A> resultMapper) {
+        var result = new CompletableFuture<A>();
+        router.coordinator()
+                .submit(
+                        group,
+                        callId,
+                        event,
+                        new GroupListener() {
+
+                            @Override
+                            public void onEffect(GroupEffect effect) {
+                                if (effect instanceof GroupEffect.StatusResponse(_, var rejection)
+                                        && rejection.isPresent()) {
+                                    result.completeExceptionally(
+                                            new ApiException(
+                                                    GroupApiErrors.of(rejection.get(), group)));
+                                } else {
+                                    result.complete(resultMapper.apply(effect));
+                                }
+                            }
+
+                            @Override
+                            public void onNotCoordinator() {
+                                result.completeExceptionally(
+                                        new ApiException(
+                                                GroupApiErrors.notCoordinator(
+                                                        group, router.metadata().image())));
+                            }
+                        });
+        return result;
+    }
+}

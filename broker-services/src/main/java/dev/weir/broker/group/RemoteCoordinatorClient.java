@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.routing.RemoteQuery;
+import dev.weir.broker.security.Principal;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+
+/// What a node asks others about the groups that they coordinate.
+public interface RemoteCoordinatorClient {
+
+    RemoteQuery<GroupDetails> describe(String group);
+
+    RemoteQuery<Void> delete(String group);
+
+    RemoteQuery<Void> setOffsets(
+            String group,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            SortedSet<TopicIdPartition> removed);
+
+    /// The groups that a node coordinates.
+    ///
+    /// @return fails with an [ApiException][dev.weir.broker.error.ApiException] when the node does
+    ///   not tell in time
+    CompletableFuture<List<GroupSummary>> list(int nodeId, Principal principal);
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.classic.core;
+
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Reads which topics and partitions consumers tell each other about, so that `weir group describe`
+/// can show them. Only the beginning of their messages is read; it has never changed. Stateless.
+///
+/// ```
+///   metadata:   version (2 bytes) | topics (4) | for each: length (2), name
+///   assignment: version (2 bytes) | topics (4) | for each: length (2), name, partitions (4), numbers (4 each)
+/// ```
+public final class ConsumerProtocolParser {
+
+    /// The protocol type of consumers.
+    public static final String PROTOCOL_TYPE = "consumer";
+
+    private ConsumerProtocolParser() {}
+
+    /// The topics that a member wants; empty if it does not say.
+    public static Optional<List<String>> topics(OpaqueBytes metadata) {
+        try {
+            var bytes = metadata.buffer();
+            bytes.getShort();
+            int count = readCount(bytes, Short.BYTES);
+            var topics = new ArrayList<String>(count);
+            for (int i = 0; i < count; i++) {
+                topics.add(readName(bytes));
+            }
+            return Optional.of(topics);
+        } catch (BufferUnderflowException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// The partitions that a member has, by topic; empty if it does not say.
+    public static Optional<SortedMap<String, SortedSet<Integer>>> partitions(
+            OpaqueBytes assignment) {
+        try {
+            var bytes = assignment.buffer();
+            bytes.getShort();
+            int count = readCount(bytes, Short.BYTES);
+            var partitions = new TreeMap<String, SortedSet<Integer>>();
+            for (int i = 0; i < count; i++) {
+                var numbers = partitions.computeIfAbsent(readName(bytes), _ -> new TreeSet<>());
+                for (int remaining = readCount(bytes, Integer.BYTES); remaining > 0; remaining--) {
+                    numbers.add(bytes.getInt());
+                }
+            }
+            return Optional.of(partitions);
+        } catch (BufferUnderflowException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// The number of topics that [#topics] may return, without reading their names.
+    static int topicCount(OpaqueBytes metadata) {
+        if (metadata.length() < Short.BYTES + Integer.BYTES) {
+            return 0;
+        }
+        int count = metadata.buffer().getInt(Short.BYTES);
+        return count >= 0 && count <= metadata.length() / Short.BYTES ? count : 0;
+    }
+
+    /// The number of topics and partitions that [#partitions] may return.
+    static int entryCount(OpaqueBytes assignment) {
+        try {
+            var bytes = assignment.buffer();
+            bytes.getShort();
+            int entries = 0;
+            for (int remaining = readCount(bytes, Short.BYTES); remaining > 0; remaining--) {
+                var _ = readName(bytes);
+                int partitions = readCount(bytes, Integer.BYTES);
+                bytes.position(bytes.position() + partitions * Integer.BYTES);
+                entries += 1 + partitions;
+            }
+            return entries;
+        } catch (BufferUnderflowException _) {
+            return 0;
+        }
+    }
+
+    /// @throws BufferUnderflowException there cannot be so many
+    private static int readCount(ByteBuffer bytes, int elementBytes) {
+        int count = bytes.getInt();
+        if (count < 0 || count > bytes.remaining() / elementBytes) {
+            throw new BufferUnderflowException();
+        }
+        return count;
+    }
+
+    private static String readName(ByteBuffer bytes) {
+        // Topics have names in ASCII. Whatever else stands there is none.
+        var name = new StringBuilder();
+        for (int remaining = bytes.getShort(); remaining > 0; remaining--) {
+            name.append((char) (bytes.get() & 0xFF));
+        }
+        return name.toString();
+    }
+}

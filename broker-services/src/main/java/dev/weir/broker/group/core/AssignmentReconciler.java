@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+
+/// Brings what members may read closer to what they should, one step for each acknowledgement.
+final class AssignmentReconciler {
+
+    private final String group;
+    private final Supplier<GroupConfig> config;
+    private final PersistentGroupState contents;
+    private Map<String, SortedSet<TopicIdPartition>> target = Map.of();
+    private boolean isTargetStale = true;
+    private boolean isPending = true;
+
+    /// The earliest time of the next target assignment, monotonic; empty if there is no limit.
+    private OptionalLong nextTargetMs = OptionalLong.empty();
+
+    AssignmentReconciler(
+            String group, Supplier<GroupConfig> config, PersistentGroupState contents) {
+        this.config = config;
+        this.group = group;
+        this.contents = contents;
+    }
+
+    /// Members, subscriptions or topics are not what they were.
+    void invalidateTarget() {
+        isTargetStale = true;
+        isPending = true;
+    }
+
+    /// Partitions have become free, or a stream has heard nothing yet.
+    void markPending() {
+        isPending = true;
+    }
+
+    /// Whether [#reconcile] has something to do.
+    boolean isPending() {
+        return isPending;
+    }
+
+    /// All partitions that members want.
+    SortedSet<TopicIdPartition> subscribed() {
+        var subscribed = new TreeSet<TopicIdPartition>();
+        target.values().forEach(subscribed::addAll);
+        return subscribed;
+    }
+
+    /// Computes the target assignment if members, subscriptions or topics have changed, at most
+    /// once per `consumer.assignment.interval.ms`.
+    void updateTarget(ClusterImage image, long nowMs) {
+        if (isTargetStale && nowMs >= nextTargetMs.orElse(nowMs)) {
+            target = TargetAssignmentBuilder.build(image, contents.members());
+            isTargetStale = false;
+            isPending = true;
+            int intervalMs = config.get().assignmentIntervalMs();
+            boolean isLimited = intervalMs > 0 && !contents.members().isEmpty();
+            nextTargetMs = isLimited ? OptionalLong.of(nowMs + intervalMs) : OptionalLong.empty();
+        }
+    }
+
+    /// Returns when a postponed target assignment is due, monotonic; [MemberSession#NEVER] if none
+    /// is.
+    long deadlineMs() {
+        return isTargetStale ? nextTargetMs.orElse(MemberSession.NEVER) : MemberSession.NEVER;
+    }
+
+    /// Assigns free partitions to the members with a stream, and revokes those that the target
+    /// gives to others. Only members whose assignment changes are notified. Heartbeat members are
+    /// reconciled by [HeartbeatMembers] when they send a heartbeat.
+    void reconcile(ClusterImage image, MemberSessions sessions, CoordinatorResult result) {
+        isPending = false;
+        for (var member : List.copyOf(contents.members())) {
+            var session = sessions.of(member.memberId());
+            var updated =
+                    member.client().usesHeartbeats()
+                            ? Optional.<MemberState>empty()
+                            : nextAssignment(member);
+            updated.ifPresent(
+                    next ->
+                            result.writeAssignment(
+                                    new GroupRecord.MemberSaved(group, next), contents));
+            var current = updated.orElse(member);
+            startRevocationTimeout(current, session, result);
+            boolean shouldNotify = session.takeNeedsAssignment() || updated.isPresent();
+            if (shouldNotify && session.isConnected()) {
+                result.addEffect(assignment(current, session.stream(), image));
+            }
+        }
+    }
+
+    /// Starts the rebalance timeout of a member with revoked partitions, unless it is running.
+    static void startRevocationTimeout(
+            MemberState member, MemberSession session, CoordinatorResult result) {
+        if (member.hasPendingRevocation()) {
+            session.beginRevocation(member.rebalanceTimeoutMs())
+                    .ifPresent(timer -> result.afterCommit(timer::start));
+        }
+    }
+
+    /// The member with what it should have, as far as that is free; empty if it has it.
+    Optional<MemberState> nextAssignment(MemberState member) {
+        var memberTarget = targetOf(member);
+        if (member.epoch() > 0 && member.assigned().equals(memberTarget)) {
+            return Optional.empty();
+        }
+        long epoch = member.epoch() + 1;
+        SortedMap<TopicIdPartition, PartitionOwnership> ownership =
+                new TreeMap<>(member.ownership());
+        ownership.replaceAll(
+                (partition, entry) ->
+                        entry.isAssigned() && !memberTarget.contains(partition)
+                                ? entry.revokedAt(epoch)
+                                : entry);
+        for (var partition : memberTarget) {
+            if (contents.owner(partition).isEmpty()) {
+                ownership.put(partition, PartitionOwnership.assignedAt(epoch));
+            }
+        }
+        boolean isSame = member.epoch() > 0 && ownership.equals(member.ownership());
+        return isSame ? Optional.empty() : Optional.of(member.withAssignment(epoch, ownership));
+    }
+
+    /// The member's target assignment. A member that joined after it was computed keeps what it
+    /// has.
+    SortedSet<TopicIdPartition> targetOf(MemberState member) {
+        var memberTarget = target.get(member.memberId());
+        if (memberTarget != null) {
+            return memberTarget;
+        }
+        return isTargetStale ? member.assigned() : Collections.emptySortedSet();
+    }
+
+    /// Whether partitions are on their way to a member.
+    boolean hasPendingPartitions(MemberState member) {
+        return isTargetStale || !member.assigned().containsAll(targetOf(member));
+    }
+
+    private GroupEffect assignment(MemberState member, long stream, ClusterImage image) {
+        var assigned = assignedPartitions(member, image);
+        boolean isStandby = assigned.isEmpty() && targetOf(member).isEmpty();
+        return new GroupEffect.Assigned(
+                stream, member.memberId(), member.epoch(), assigned, isStandby);
+    }
+
+    /// What a member may read, as it is told.
+    List<GroupEffect.AssignedPartition> assignedPartitions(MemberState member, ClusterImage image) {
+        var assigned = new ArrayList<GroupEffect.AssignedPartition>();
+        for (var partition : member.assigned()) {
+            image.topics()
+                    .topic(partition.topicId())
+                    .ifPresent(topic -> assigned.add(assignedPartitions(topic.name(), partition)));
+        }
+        return assigned;
+    }
+
+    private GroupEffect.AssignedPartition assignedPartitions(
+            String topic, TopicIdPartition partition) {
+        var committed = contents.offsets().get(partition);
+        return new GroupEffect.AssignedPartition(
+                topic,
+                partition,
+                committed == null || !committed.isPosition()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(committed.offset()),
+                contents.isCreatedAfterSubscription(topic, partition));
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.broker.group.classic.core.ClassicGroupOutput;
+import dev.weir.broker.group.classic.core.ClassicMember;
+import dev.weir.broker.group.classic.core.ClassicResponse;
+import dev.weir.broker.group.classic.core.Generation;
+
+import java.util.function.LongConsumer;
+
+/// What a classic group decides, as part of its shard's turn.
+record ClassicOutputAdapter(String group, PersistentGroupState contents, CoordinatorResult result)
+        implements ClassicGroupOutput {
+
+    @Override
+    public void save(ClassicMember member) {
+        result.write(new GroupRecord.ClassicMemberSaved(group, member), contents);
+    }
+
+    @Override
+    public void remove(String memberId) {
+        result.write(new GroupRecord.ClassicMemberRemoved(group, memberId), contents);
+    }
+
+    @Override
+    public void save(Generation generation) {
+        result.write(
+                generation.equals(Generation.NONE)
+                        ? new GroupRecord.GenerationRemoved(group)
+                        : new GroupRecord.GenerationSaved(group, generation),
+                contents);
+    }
+
+    @Override
+    public void respond(long callId, ClassicResponse response) {
+        result.addEffect(new GroupEffect.ClassicReply(callId, response));
+    }
+
+    @Override
+    public void afterCommit(LongConsumer task) {
+        result.afterCommit(task);
+    }
+}

@@ -1,0 +1,477 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/// Members to whom the cluster assigns: who they are and who reads what (the model of KIP-848).
+///
+/// ```
+///   members, topics ─▶ target ─▶ each member is told what it may read: what it has of its target,
+///                                and what nobody has
+///                 acknowledged ─▶ what it was told to let go of is free ─▶ told to the next
+/// ```
+///
+/// Members whose target does not change hear nothing. A partition changes hands only when its old
+/// reader has said that it stopped, left, or was removed. A member has a stream, or asks again and
+/// again ([HeartbeatMembers]).
+///
+/// **Invariant:** a partition has one owner at a time, and commits of an earlier possession are
+/// refused: [PersistentGroupState], [PartitionOwnership].
+///
+/// **Ownership:** not thread-safe; its [Group] drives it.
+final class ConsumerGroup {
+
+    private final String name;
+    private final GroupSettings settings;
+    private final PersistentGroupState contents;
+    private final MemberSessions sessions = new MemberSessions();
+    private final AssignmentReconciler reconciliation;
+    private final InitialPartitionTracker initialCounts;
+    private final HeartbeatMembers heartbeatMembers;
+
+    ConsumerGroup(
+            String name,
+            GroupSettings settings,
+            Supplier<GroupConfig> config,
+            PersistentGroupState contents) {
+        this.name = name;
+        this.settings = settings;
+        this.contents = contents;
+        this.reconciliation = new AssignmentReconciler(name, config, contents);
+        this.initialCounts = new InitialPartitionTracker(name, contents);
+        this.heartbeatMembers =
+                new HeartbeatMembers(name, config, contents, sessions, reconciliation);
+    }
+
+    /// Begins to coordinate after a replay: everybody has the time of a session to come back.
+    void onLoaded(GroupTime time) {
+        contents.rebuildOwners();
+        if (!contents.members().isEmpty()) {
+            // The log may end between a member and what it saw.
+            initialCounts.markStale();
+        }
+        for (var member : contents.members()) {
+            if (member.client().usesHeartbeats()) {
+                heartbeatMembers.startSession(member, time.nowMs());
+            } else {
+                sessions.of(member.memberId())
+                        .onDisconnected(time.nowMs() + settings.sessionTimeoutMs());
+            }
+        }
+    }
+
+    /// Nodes came or went. What a node was for somebody has ended with its process: nobody else
+    /// knows that member's id, so that it cannot come back.
+    ///
+    /// @param incarnations of the nodes that are there
+    void onBrokersChanged(Set<UUID> incarnations, GroupTime time) {
+        for (var member : contents.members()) {
+            var deadIncarnation =
+                    member.client()
+                            .proxyIncarnation()
+                            .filter(incarnation -> !incarnations.contains(incarnation));
+            var session = sessions.of(member.memberId());
+            if (deadIncarnation.isPresent() && !member.isStatic() && !session.isLive()) {
+                session.onDisconnected(time.nowMs());
+            }
+        }
+    }
+
+    /// Reacts to an event. [#reconcile] has to follow, once for any number of them.
+    void handle(GroupEvent.ConsumerEvent event, GroupTime time, CoordinatorResult result) {
+        switch (event) {
+            case GroupEvent.Joined joined -> join(joined, result);
+            case GroupEvent.Acknowledged(long stream, long epoch) ->
+                    member(stream).ifPresent(member -> releaseAcknowledged(member, epoch, result));
+            case GroupEvent.Committed committed ->
+                    member(committed.stream())
+                            .ifPresent(member -> commit(member, committed, result));
+            case GroupEvent.Left(long stream) ->
+                    member(stream)
+                            .ifPresent(
+                                    member -> {
+                                        remove(member.memberId(), result);
+                                        result.addEffect(new GroupEffect.MemberLeft(stream));
+                                    });
+            case GroupEvent.Disconnected(long stream) ->
+                    member(stream)
+                            .ifPresent(
+                                    member ->
+                                            sessions.disconnect(
+                                                    stream,
+                                                    time.nowMs() + reconnectTimeoutMs(member)));
+            case GroupEvent.Heartbeat request -> {
+                if (request.epoch() == 0
+                        || checkInstance(
+                                request.callId(),
+                                request.memberId(),
+                                request.instanceId(),
+                                result)) {
+                    heartbeat(request, result);
+                }
+            }
+            case GroupEvent.LeaveGroup request -> {
+                if (checkInstance(
+                        request.callId(), request.memberId(), request.instanceId(), result)) {
+                    leave(request, time, result);
+                }
+            }
+        }
+    }
+
+    /// Rejects a request with an instance id that is unknown or belongs to another member
+    /// (KIP-345).
+    ///
+    /// @return whether the request can proceed
+    private boolean checkInstance(
+            long callId, String memberId, String instanceId, CoordinatorResult result) {
+        if (instanceId.isEmpty()
+                || contents.member(memberId)
+                        .filter(member -> member.instanceId().equals(instanceId))
+                        .isPresent()) {
+            return true;
+        }
+        boolean isTaken =
+                contents.members().stream()
+                        .anyMatch(member -> member.instanceId().equals(instanceId));
+        var error = isTaken ? GroupError.MEMBER_MOVED : GroupError.UNKNOWN_MEMBER;
+        result.addEffect(new GroupEffect.StatusResponse(callId, Optional.of(error)));
+        return false;
+    }
+
+    private void leave(GroupEvent.LeaveGroup request, GroupTime time, CoordinatorResult result) {
+        var member = contents.member(request.memberId());
+        if (member.isEmpty()) {
+            result.addEffect(
+                    new GroupEffect.StatusResponse(
+                            request.callId(), Optional.of(GroupError.UNKNOWN_MEMBER)));
+            return;
+        }
+        if (request.isTemporary() && member.get().isStatic()) {
+            heartbeatMembers.suspend(member.get(), time.nowMs(), result);
+        } else {
+            remove(request.memberId(), result);
+        }
+        result.addEffect(new GroupEffect.StatusResponse(request.callId(), Optional.empty()));
+    }
+
+    /// The member that a stream belongs to.
+    Optional<MemberState> member(long stream) {
+        return sessions.memberOf(stream).flatMap(contents::member);
+    }
+
+    private long reconnectTimeoutMs(MemberState member) {
+        return member.isStatic() ? settings.sessionTimeoutMs() : settings.reconnectTimeoutMs();
+    }
+
+    private void join(GroupEvent.Joined joined, CoordinatorResult result) {
+        var bound = member(joined.stream());
+        if (bound.isPresent()) {
+            resubscribe(bound.get(), joined.subscription(), result);
+        } else if (joined.memberId().isEmpty()) {
+            var newMember =
+                    new MemberState(
+                            joined.newMemberId(),
+                            joined.instanceId(),
+                            joined.client(),
+                            joined.subscription(),
+                            joined.rebalanceTimeoutMs(),
+                            0,
+                            new TreeMap<>());
+            addMember(newMember, result)
+                    .ifPresentOrElse(
+                            error ->
+                                    result.addEffect(
+                                            new GroupEffect.StreamEnded(joined.stream(), error)),
+                            () -> sessions.connect(newMember.memberId(), joined.stream()));
+        } else {
+            resume(joined, result);
+        }
+    }
+
+    private void resume(GroupEvent.Joined joined, CoordinatorResult result) {
+        var known = contents.member(joined.memberId());
+        if (known.isEmpty()) {
+            result.addEffect(
+                    new GroupEffect.StreamEnded(joined.stream(), GroupError.UNKNOWN_MEMBER));
+            return;
+        }
+        var session = sessions.of(joined.memberId());
+        if (session.isConnected()) {
+            result.addEffect(
+                    new GroupEffect.StreamEnded(session.stream(), GroupError.MEMBER_MOVED));
+        }
+        sessions.connect(joined.memberId(), joined.stream());
+        // Written down although it is nothing new: a coordinator that was replaced and does not
+        // know
+        // it can commit nothing, and so never tells a member what it has let go of since.
+        result.write(new GroupRecord.MemberSaved(name, known.get()), contents);
+        reconciliation.markPending();
+        resubscribe(known.get(), joined.subscription(), result);
+    }
+
+    private void resubscribe(
+            MemberState member, GroupSubscription subscription, CoordinatorResult result) {
+        if (!member.subscription().equals(subscription)) {
+            result.write(
+                    new GroupRecord.MemberSaved(name, member.withSubscription(subscription)),
+                    contents);
+            initialCounts.markStale();
+            reconciliation.invalidateTarget();
+        }
+    }
+
+    /// A new member, or another process in a static one's place.
+    ///
+    /// @return why it cannot come in; empty if it is a member now
+    private Optional<GroupError> addMember(MemberState newMember, CoordinatorResult result) {
+        var predecessor =
+                newMember.isStatic()
+                        ? contents.members().stream()
+                                .filter(
+                                        member ->
+                                                member.instanceId().equals(newMember.instanceId()))
+                                .findFirst()
+                        : Optional.<MemberState>empty();
+        if (predecessor.isPresent() && sessions.of(predecessor.get().memberId()).isLive()) {
+            return Optional.of(GroupError.INSTANCE_ID_IN_USE);
+        }
+        if (predecessor.isEmpty() && contents.members().size() >= settings.maxMembers()) {
+            return Optional.of(GroupError.GROUP_FULL);
+        }
+        var ownership = new TreeMap<TopicIdPartition, PartitionOwnership>();
+        predecessor.ifPresent(
+                before -> {
+                    before.assigned()
+                            .forEach(
+                                    partition ->
+                                            ownership.put(
+                                                    partition, PartitionOwnership.assignedAt(1)));
+                    sessions.remove(before.memberId());
+                    result.write(new GroupRecord.MemberRemoved(name, before.memberId()), contents);
+                });
+        result.write(
+                new GroupRecord.MemberSaved(name, newMember.withAssignment(0, ownership)),
+                contents);
+        initialCounts.markStale();
+        reconciliation.invalidateTarget();
+        return Optional.empty();
+    }
+
+    private void heartbeat(GroupEvent.Heartbeat request, CoordinatorResult result) {
+        var known = contents.member(request.memberId());
+        var active = known.filter(member -> !member.client().isSuspended());
+        var error =
+                request.epoch() > active.map(MemberState::epoch).orElse(0L)
+                        ? Optional.of(
+                                active.isPresent()
+                                        ? GroupError.FENCED_EPOCH
+                                        : GroupError.UNKNOWN_MEMBER)
+                        : known.isEmpty()
+                                ? addMember(HeartbeatMembers.newMember(request), result)
+                                : Optional.<GroupError>empty();
+        if (error.isPresent()) {
+            result.addEffect(new GroupEffect.StatusResponse(request.callId(), error));
+            return;
+        }
+        known.ifPresent(
+                member -> {
+                    resubscribe(member, request.changes().applyTo(member.subscription()), result);
+                    var current = contents.member(request.memberId()).orElseThrow();
+                    if (request.epoch() == 0) {
+                        heartbeatMembers.rejoin(current, result);
+                    } else {
+                        heartbeatMembers.acknowledge(request, current, result);
+                    }
+                });
+        heartbeatMembers.onHeartbeat(request, result);
+    }
+
+    /// What an acknowledged epoch took away is free.
+    private void releaseAcknowledged(MemberState member, long epoch, CoordinatorResult result) {
+        var retained = new TreeMap<>(member.ownership());
+        retained.values().removeIf(entry -> !entry.isAssigned() && entry.revokedEpoch() <= epoch);
+        if (retained.size() < member.ownership().size()) {
+            sessions.of(member.memberId()).completeRevocation();
+            var updated = member.withAssignment(member.epoch(), retained);
+            result.write(new GroupRecord.MemberSaved(name, updated), contents);
+            reconciliation.markPending();
+        }
+    }
+
+    private void remove(String memberId, CoordinatorResult result) {
+        sessions.remove(memberId);
+        result.write(new GroupRecord.MemberRemoved(name, memberId), contents);
+        reconciliation.invalidateTarget();
+    }
+
+    /// Somebody who looks after the group says who is gone for good.
+    ///
+    /// @return whether there was such a member
+    boolean removeByAdmin(ClassicRequest.MemberIdentity identity, CoordinatorResult result) {
+        var found =
+                contents.members().stream()
+                        .filter(
+                                member ->
+                                        identity.memberId().isEmpty()
+                                                ? member.isStatic()
+                                                        && member.instanceId()
+                                                                .equals(identity.instanceId())
+                                                : member.memberId().equals(identity.memberId()))
+                        .findFirst();
+        found.ifPresent(
+                member -> {
+                    var session = sessions.of(member.memberId());
+                    if (session.isConnected()) {
+                        var error = GroupError.UNKNOWN_MEMBER;
+                        result.addEffect(new GroupEffect.StreamEnded(session.stream(), error));
+                    }
+                    remove(member.memberId(), result);
+                });
+        return found.isPresent();
+    }
+
+    private void commit(
+            MemberState member, GroupEvent.Committed committed, CoordinatorResult result) {
+        var rejected = commit(member, committed.memberEpoch(), committed.offsets(), result);
+        result.addEffect(
+                new GroupEffect.StreamCommitResponse(
+                        committed.stream(), committed.requestId(), rejected));
+    }
+
+    /// Takes what is the member's to commit.
+    ///
+    /// @param memberEpoch of the newest assignment that it knows
+    /// @return partitions that are not its own
+    private List<TopicIdPartition> commit(
+            MemberState member,
+            long memberEpoch,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            CoordinatorResult result) {
+        var rejected = new ArrayList<TopicIdPartition>();
+        offsets.forEach(
+                (partition, offset) -> {
+                    var entry = member.ownership().get(partition);
+                    if (entry != null && entry.assignedEpoch() <= memberEpoch) {
+                        result.write(
+                                new GroupRecord.OffsetSaved(name, partition, offset), contents);
+                    } else {
+                        rejected.add(partition);
+                    }
+                });
+        return rejected;
+    }
+
+    /// Commits the offsets of a heartbeat member. As in Kafka, a member with the current epoch may
+    /// commit any partition, and one with an older epoch only those that it has owned since then.
+    ///
+    /// @return the partitions that were rejected; empty if there is no such member
+    Optional<List<TopicIdPartition>> commitOffsets(
+            ClassicRequest.MemberIdentity identity,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            CoordinatorResult result) {
+        var member = contents.member(identity.memberId()).orElse(null);
+        if (member == null) {
+            return Optional.empty();
+        }
+        if (identity.generation() > member.epoch()) {
+            return Optional.of(List.copyOf(offsets.keySet()));
+        }
+        heartbeatMembers.renewSession(member.memberId(), result);
+        if (identity.generation() < member.epoch() || !member.client().usesHeartbeats()) {
+            return Optional.of(commit(member, identity.generation(), offsets, result));
+        }
+        offsets.forEach(
+                (partition, offset) ->
+                        result.write(
+                                new GroupRecord.OffsetSaved(name, partition, offset), contents));
+        return Optional.of(List.of());
+    }
+
+    /// Offsets were changed from outside.
+    void onOffsetsAltered() {
+        initialCounts.markStale();
+    }
+
+    /// The members, for those who look at them.
+    List<GroupSnapshot.Member> memberSnapshots() {
+        return contents.members().stream()
+                .map(
+                        member -> {
+                            var session = sessions.of(member.memberId());
+                            return new GroupSnapshot.Member(
+                                    member,
+                                    session.isLive(),
+                                    session.removedAtMs(),
+                                    reconciliation.targetOf(member));
+                        })
+                .toList();
+    }
+
+    /// All partitions that members want.
+    SortedSet<TopicIdPartition> subscribed() {
+        return reconciliation.subscribed();
+    }
+
+    /// Topics came, went or grew.
+    void onTopicsChanged() {
+        reconciliation.invalidateTarget();
+    }
+
+    /// Removes who was away or held partitions for too long.
+    void expire(GroupTime time, CoordinatorResult result) {
+        for (var member : List.copyOf(contents.members())) {
+            var session = sessions.of(member.memberId());
+            boolean isRevocationExpired = session.isRevocationExpired(time.nowMs());
+            if (isRevocationExpired && session.isConnected()) {
+                result.addEffect(
+                        new GroupEffect.StreamEnded(
+                                session.stream(), GroupError.REBALANCE_TIMED_OUT));
+            }
+            if (isRevocationExpired || session.isSessionExpired(time.nowMs())) {
+                remove(member.memberId(), result);
+            }
+        }
+    }
+
+    /// When a member expires or a postponed assignment is due, monotonic; [Long#MAX_VALUE] if none.
+    long deadlineMs() {
+        return Math.min(sessions.deadlineMs(), reconciliation.deadlineMs());
+    }
+
+    /// Tells members what they may read, where that has changed.
+    ///
+    /// @param image at least as new as every topic that the group's records name, so what it lacks
+    ///   is deleted
+    void reconcile(ClusterImage image, GroupTime time, CoordinatorResult result) {
+        initialCounts.update(image, result);
+        reconciliation.updateTarget(image, time.nowMs());
+        heartbeatMembers.releaseUnused(image, result);
+        if (reconciliation.isPending()) {
+            removeOffsetsOfDeletedTopics(image, result);
+            reconciliation.reconcile(image, sessions, result);
+        }
+        heartbeatMembers.respond(image, time.nowMs(), result);
+    }
+
+    /// Not only when the topic goes: its readers commit once more before they let go.
+    private void removeOffsetsOfDeletedTopics(ClusterImage image, CoordinatorResult result) {
+        for (var partition : List.copyOf(contents.offsets().keySet())) {
+            if (image.topics().topic(partition.topicId()).isEmpty()) {
+                result.write(new GroupRecord.OffsetRemoved(name, partition), contents);
+            }
+        }
+    }
+}

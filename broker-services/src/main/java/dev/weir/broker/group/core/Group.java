@@ -1,0 +1,443 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.broker.group.classic.core.ClassicGroup;
+import dev.weir.broker.group.classic.core.ClassicGroupError;
+import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.broker.group.classic.core.ClassicResponse;
+import dev.weir.broker.group.classic.core.Generation;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// One group, and how far it got. Its members are those to whom the cluster assigns
+/// ([ConsumerGroup]), or those that share work by themselves ([ClassicGroup]); never both at once.
+/// Which kind it is, the first one decides that comes while there are none.
+///
+/// **Ownership:** not thread-safe; its [GroupCoordinatorShard] drives it.
+final class Group {
+
+    /// How long an empty group without offsets is kept at least: five minutes, which is Kafka's
+    /// average.
+    private static final long RETENTION_WITHOUT_OFFSETS_MS = 5 * 60_000;
+
+    private final String name;
+    private final LongSupplier offsetsRetentionMs;
+    private final PersistentGroupState contents = new PersistentGroupState();
+    private final ConsumerGroup consumers;
+    private final ClassicGroup classic;
+    private final GroupMemoryAccount footprint;
+
+    /// Reads that wait for [#reconcile], where they share one copy of the group.
+    private final List<Long> describeCalls = new ArrayList<>();
+
+    private final List<Long> offsetCalls = new ArrayList<>();
+
+    /// When the last offset of a group that never had members was deleted: wall clock, or 0. As in
+    /// Kafka, the group can be listed and deleted for a while. This is not persisted.
+    private long offsetsDeletedAtMs;
+
+    /// @param config supplies the group's current configuration
+    /// @param offsetsRetentionMs supplies the cluster's current `offsets.retention.ms`
+    Group(
+            String name,
+            GroupSettings settings,
+            Supplier<GroupConfig> config,
+            LongSupplier offsetsRetentionMs,
+            GroupMemoryBudget memory) {
+        this.name = name;
+        this.offsetsRetentionMs = offsetsRetentionMs;
+        this.consumers = new ConsumerGroup(name, settings, config, contents);
+        this.classic = new ClassicGroup(settings.classic());
+        this.footprint = new GroupMemoryAccount(name, memory, contents, consumers, classic);
+    }
+
+    /// Whether there is nothing to remember.
+    boolean hasNoState() {
+        return contents.hasNoState() && classic.hasNoState() && offsetsDeletedAtMs == 0;
+    }
+
+    /// Whether the records replayed so far have left nothing at all.
+    boolean isBlank() {
+        return hasNoState() && contents.heapBytes() == 0;
+    }
+
+    /// Stops counting the group's memory.
+    void release() {
+        footprint.release();
+    }
+
+    /// A record of an earlier coordinator.
+    void replay(GroupRecord record) {
+        switch (record) {
+            case GroupRecord.ClassicMemberSaved(_, var member) -> classic.replay(member);
+            case GroupRecord.ClassicMemberRemoved(_, var memberId) ->
+                    classic.replayRemoved(memberId);
+            case GroupRecord.GenerationSaved(_, var generation) -> classic.replay(generation);
+            case GroupRecord.GenerationRemoved _ -> classic.replay(Generation.NONE);
+            default -> contents.replay(record);
+        }
+    }
+
+    /// Begins to coordinate after a replay.
+    void onLoaded(GroupTime time) {
+        consumers.onLoaded(time);
+        classic.onLoaded(time.nowMs());
+        footprint.update(hasNoState());
+    }
+
+    /// Reacts to an event. [#reconcile] has to follow, once for any number of them.
+    ///
+    /// @param image the coordinator's newest
+    void handle(GroupEvent event, GroupTime time, ClusterImage image, CoordinatorResult result) {
+        if (dependsOnMembership(event) && deadlineMs() <= time.nowMs()) {
+            expire(time, result);
+        }
+        if (!footprint.admits(event, image)) {
+            rejectForMemory(event, time, result);
+            return;
+        }
+        var before = membership();
+        switch (event) {
+            case GroupEvent.Joined joined when !classic.isEmpty() ->
+                    result.addEffect(
+                            new GroupEffect.StreamEnded(
+                                    joined.stream(), GroupError.WRONG_GROUP_TYPE));
+            case GroupEvent.Heartbeat heartbeat when !classic.isEmpty() ->
+                    respond(heartbeat.callId(), Optional.of(GroupError.WRONG_GROUP_TYPE), result);
+            case GroupEvent.ConsumerEvent request -> {
+                consumers.handle(request, time, result);
+                if (!contents.members().isEmpty()) {
+                    classic.clearGeneration(new ClassicOutputAdapter(name, contents, result));
+                }
+            }
+            case GroupEvent.Classic(var request) -> handleClassic(request, time, result);
+            case GroupEvent.OffsetCommit request -> commitOffsets(request, image, result);
+            case GroupEvent.AlterOffsets request -> {
+                boolean existed = !hasNoState();
+                alterOffsets(request, image, result);
+                if (existed && hasNoState()) {
+                    offsetsDeletedAtMs = time.wallMs();
+                }
+            }
+            case GroupEvent.OffsetFetch(long callId) -> offsetCalls.add(callId);
+            case GroupEvent.DescribeGroup(long callId) -> describeCalls.add(callId);
+            case GroupEvent.DeleteGroup(long callId) -> delete(callId, result);
+        }
+        maybeTransitionToEmpty(before, time, result);
+        if (hasNoState()) {
+            respondToReads(image, result);
+        }
+        footprint.update(hasNoState());
+    }
+
+    private void rejectForMemory(GroupEvent event, GroupTime time, CoordinatorResult result) {
+        var full = Optional.of(GroupError.COORDINATOR_FULL);
+        switch (event) {
+            case GroupEvent.Joined joined -> endStream(joined.stream(), time, result);
+            case GroupEvent.Committed commit -> endStream(commit.stream(), time, result);
+            case GroupEvent.Heartbeat heartbeat -> respond(heartbeat.callId(), full, result);
+            case GroupEvent.AlterOffsets request -> respond(request.callId(), full, result);
+            case GroupEvent.OffsetCommit commit ->
+                    respond(
+                            commit.callId(),
+                            Optional.of(ClassicGroupError.COORDINATOR_FULL),
+                            List.of(),
+                            result);
+            case GroupEvent.Classic(var request) ->
+                    result.addEffect(
+                            new GroupEffect.ClassicReply(
+                                    request.callId(),
+                                    new ClassicResponse.Rejected(
+                                            ClassicGroupError.COORDINATOR_FULL)));
+            default ->
+                    throw new IllegalStateException(
+                            "an event that needs no memory was refused: " + event);
+        }
+    }
+
+    private void endStream(long stream, GroupTime time, CoordinatorResult result) {
+        result.addEffect(new GroupEffect.StreamEnded(stream, GroupError.COORDINATOR_FULL));
+        consumers.handle(new GroupEvent.Disconnected(stream), time, result);
+    }
+
+    /// Returns whether an event from outside the group must not see a member whose session has
+    /// expired since the last tick.
+    private static boolean dependsOnMembership(GroupEvent event) {
+        return event instanceof GroupEvent.DeleteGroup
+                || event instanceof GroupEvent.DescribeGroup
+                || event instanceof GroupEvent.AlterOffsets
+                || (event instanceof GroupEvent.OffsetCommit commit
+                        && commit.identity().generation() < 0);
+    }
+
+    /// The protocol that a group's members use.
+    private enum Membership {
+        NONE,
+        STREAMS,
+        HEARTBEATS,
+        CLASSIC
+    }
+
+    private Membership membership() {
+        if (contents.members().isEmpty()) {
+            return classic.isEmpty() ? Membership.NONE : Membership.CLASSIC;
+        }
+        // Any member will do: this matters only when the last one leaves.
+        boolean usesHeartbeats = contents.members().iterator().next().client().usesHeartbeats();
+        return usesHeartbeats ? Membership.HEARTBEATS : Membership.STREAMS;
+    }
+
+    private boolean hasMembers() {
+        return !contents.members().isEmpty() || !classic.isEmpty();
+    }
+
+    private void handleClassic(ClassicRequest request, GroupTime time, CoordinatorResult result) {
+        var output = new ClassicOutputAdapter(name, contents, result);
+        if (contents.members().isEmpty()) {
+            classic.handle(request, time.nowMs(), output);
+        } else if (request instanceof ClassicRequest.Leave(long callId, var members)) {
+            output.respond(
+                    callId,
+                    new ClassicResponse.Left(
+                            members.stream()
+                                    .map(
+                                            identity ->
+                                                    consumers.removeByAdmin(identity, result)
+                                                            ? Optional.<ClassicGroupError>empty()
+                                                            : Optional.of(
+                                                                    ClassicGroupError
+                                                                            .UNKNOWN_MEMBER))
+                                    .toList()));
+        } else if (!(request instanceof ClassicRequest.ConnectionClosed)) {
+            output.respond(
+                    request.callId(),
+                    new ClassicResponse.Rejected(ClassicGroupError.WRONG_GROUP_TYPE));
+        }
+    }
+
+    private void commitOffsets(
+            GroupEvent.OffsetCommit request, ClusterImage image, CoordinatorResult result) {
+        var identity = request.identity();
+        var offsets = new TreeMap<>(request.offsets());
+        var rejected = new ArrayList<>(offsets.keySet());
+        rejected.removeIf(partition -> topic(partition, image).isPresent());
+        rejected.forEach(offsets::remove);
+        Optional<ClassicGroupError> error;
+        if (!request.supportsMemberEpoch() && contents.member(identity.memberId()).isPresent()) {
+            error = Optional.of(ClassicGroupError.MEMBER_EPOCH_REQUIRED);
+        } else if (!contents.members().isEmpty()) {
+            var fenced = consumers.commitOffsets(identity, offsets, result);
+            fenced.ifPresent(rejected::addAll);
+            error =
+                    fenced.isEmpty()
+                            ? Optional.of(ClassicGroupError.UNKNOWN_MEMBER)
+                            : Optional.empty();
+        } else {
+            // Consumers that assign partitions themselves may send a member id or an instance id
+            // (KAFKA-14201). Only the generation tells them from members.
+            boolean isStandalone = identity.generation() < 0 && !classic.hasMembers();
+            error =
+                    isStandalone
+                            ? Optional.empty()
+                            : hasNoState()
+                                    ? Optional.of(ClassicGroupError.UNKNOWN_GROUP)
+                                    : classic.validateCommit(
+                                            identity,
+                                            new ClassicOutputAdapter(name, contents, result));
+            if (error.isEmpty()) {
+                offsets.forEach(
+                        (partition, offset) ->
+                                result.write(
+                                        new GroupRecord.OffsetSaved(name, partition, offset),
+                                        contents));
+            }
+        }
+        respond(request.callId(), error, rejected, result);
+    }
+
+    private static Optional<TopicImage> topic(TopicIdPartition partition, ClusterImage image) {
+        return image.topics().topic(partition.topicId());
+    }
+
+    private void alterOffsets(
+            GroupEvent.AlterOffsets request, ClusterImage image, CoordinatorResult result) {
+        boolean isOwned =
+                request.offsets().keySet().stream().anyMatch(each -> isOwned(each, image))
+                        || request.removed().stream().anyMatch(each -> isOwned(each, image));
+        if (isOwned) {
+            respond(request.callId(), Optional.of(GroupError.GROUP_NOT_EMPTY), result);
+            return;
+        }
+        request.offsets()
+                .forEach(
+                        (partition, offset) ->
+                                result.write(
+                                        new GroupRecord.OffsetSaved(name, partition, offset),
+                                        contents));
+        for (var partition : request.removed()) {
+            if (contents.offsets().containsKey(partition)) {
+                result.write(new GroupRecord.OffsetRemoved(name, partition), contents);
+            }
+        }
+        consumers.onOffsetsAltered();
+        respond(request.callId(), Optional.empty(), result);
+    }
+
+    /// Whether a member is at work there. Of one that does not say what it reads, nobody knows.
+    private boolean isOwned(TopicIdPartition partition, ClusterImage image) {
+        var topic = topic(partition, image).map(TopicImage::name);
+        return contents.owner(partition).isPresent()
+                || classic.snapshot().maySubscribeTo(topic.orElse(""));
+    }
+
+    private void respondToReads(ClusterImage image, CoordinatorResult result) {
+        if (!offsetCalls.isEmpty()) {
+            var offsets = Collections.unmodifiableSortedMap(new TreeMap<>(contents.offsets()));
+            offsetCalls.forEach(
+                    callId ->
+                            result.addEffect(new GroupEffect.OffsetFetchResponse(callId, offsets)));
+            offsetCalls.clear();
+        }
+        if (hasNoState()) {
+            describeCalls.forEach(
+                    callId -> respond(callId, Optional.of(GroupError.UNKNOWN_GROUP), result));
+        } else if (!describeCalls.isEmpty()) {
+            var snapshot = snapshot(image);
+            describeCalls.forEach(
+                    callId -> result.addEffect(new GroupEffect.DescribeResponse(callId, snapshot)));
+        }
+        describeCalls.clear();
+    }
+
+    /// The group as it is now.
+    GroupSnapshot snapshot(ClusterImage image) {
+        var classicSnapshot = classic.snapshot();
+        var view = new ClassicGroupView(classicSnapshot, image);
+        boolean isClassic = !classicSnapshot.members().isEmpty();
+        var positions = new TreeMap<>(contents.offsets());
+        positions.values().removeIf(offset -> !offset.isPosition());
+        return new GroupSnapshot(
+                name,
+                TargetAssignmentBuilder.selectAssignor(contents.members()),
+                isClassic ? view.members() : consumers.memberSnapshots(),
+                isClassic ? view.subscribed() : consumers.subscribed(),
+                positions,
+                contents.idleSinceMs(),
+                classicSnapshot,
+                !contents.members().isEmpty() || (contents.wasEmptied() && classic.hasNoState()));
+    }
+
+    private void delete(long callId, CoordinatorResult result) {
+        if (hasNoState()) {
+            respond(callId, Optional.of(GroupError.UNKNOWN_GROUP), result);
+        } else if (hasMembers()) {
+            respond(callId, Optional.of(GroupError.GROUP_NOT_EMPTY), result);
+        } else {
+            deleteState(result);
+            respond(callId, Optional.empty(), result);
+        }
+    }
+
+    private static void respond(long callId, Optional<GroupError> error, CoordinatorResult result) {
+        result.addEffect(new GroupEffect.StatusResponse(callId, error));
+    }
+
+    private static void respond(
+            long callId,
+            Optional<ClassicGroupError> error,
+            List<TopicIdPartition> rejected,
+            CoordinatorResult result) {
+        result.addEffect(new GroupEffect.OffsetCommitResponse(callId, error, rejected));
+    }
+
+    /// Handles the departure of the last member. As in Kafka, a group of Kafka consumers stays for
+    /// a while even without offsets, so that it can be listed and deleted.
+    private void maybeTransitionToEmpty(
+            Membership before, GroupTime time, CoordinatorResult result) {
+        // A classic group that never formed a generation is as it was before the attempt to join.
+        boolean neverFormed = before == Membership.CLASSIC && classic.hasNoState();
+        if (before == Membership.NONE || hasMembers() || neverFormed) {
+            return;
+        }
+        if (before == Membership.STREAMS && contents.offsets().isEmpty()) {
+            deleteState(result);
+        } else {
+            result.write(new GroupRecord.GroupEmptied(name, time.wallMs()), contents);
+        }
+    }
+
+    private long retentionMs() {
+        return contents.offsets().isEmpty()
+                ? Math.min(RETENTION_WITHOUT_OFFSETS_MS, offsetsRetentionMs.getAsLong())
+                : offsetsRetentionMs.getAsLong();
+    }
+
+    private void deleteState(CoordinatorResult result) {
+        offsetsDeletedAtMs = 0;
+        for (var partition : List.copyOf(contents.offsets().keySet())) {
+            result.write(new GroupRecord.OffsetRemoved(name, partition), contents);
+        }
+        for (var selector : contents.selectors()) {
+            result.write(new GroupRecord.InitialCountRemoved(name, selector), contents);
+        }
+        classic.clearGeneration(new ClassicOutputAdapter(name, contents, result));
+        result.write(new GroupRecord.GroupRemoved(name), contents);
+    }
+
+    /// Nodes came or went.
+    ///
+    /// @param incarnations of those that are there
+    void onBrokersChanged(Set<UUID> incarnations, GroupTime time) {
+        consumers.onBrokersChanged(incarnations, time);
+    }
+
+    /// Topics came, went or grew.
+    void onTopicsChanged() {
+        consumers.onTopicsChanged();
+    }
+
+    /// Removes members that were away, silent or in the way for too long, and offsets that nobody
+    /// came back for.
+    void expire(GroupTime time, CoordinatorResult result) {
+        var before = membership();
+        consumers.expire(time, result);
+        classic.expire(time.nowMs(), new ClassicOutputAdapter(name, contents, result));
+        maybeTransitionToEmpty(before, time, result);
+        boolean isExpired =
+                !hasMembers()
+                        && !hasNoState()
+                        && time.mayExpire()
+                        && time.wallMs() - Math.max(contents.idleSinceMs(), offsetsDeletedAtMs)
+                                >= retentionMs();
+        if (isExpired) {
+            deleteState(result);
+        }
+    }
+
+    /// When [#expire] next finds something to do with members, monotonic; [Long#MAX_VALUE] if
+    /// never.
+    long deadlineMs() {
+        return Math.min(consumers.deadlineMs(), classic.deadlineMs());
+    }
+
+    /// Tells members what has changed for them.
+    ///
+    /// @param image at least as new as every topic that the group's records name, so what it lacks
+    ///   is deleted
+    void reconcile(ClusterImage image, GroupTime time, CoordinatorResult result) {
+        consumers.reconcile(image, time, result);
+        respondToReads(image, result);
+        footprint.update(hasNoState());
+    }
+}

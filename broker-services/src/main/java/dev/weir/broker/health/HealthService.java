@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health;
+
+import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.health.core.ClusterFacts;
+import dev.weir.broker.health.core.ClusterHealth;
+import dev.weir.broker.health.core.HealthEvaluator;
+import dev.weir.broker.health.core.QuorumHealth;
+import dev.weir.broker.health.core.StopAdvice;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.status.ClusterStatusCollector;
+import dev.weir.broker.status.IncidentTracker;
+import dev.weir.broker.status.core.ClusterStatus;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.status.core.NodeReport.ProcessInfo;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/// Gathers the facts about the cluster and has [HealthEvaluator] evaluate them, on demand.
+///
+/// Callers within a second share one survey of the nodes. A result takes milliseconds if all nodes
+/// respond, and a few seconds if some do not. Thread-safe; never blocks.
+public final class HealthService {
+
+    /// How long this node may take to catch up with the controller's metadata.
+    private static final long CATCH_UP_TIMEOUT_MS = 1_000;
+
+    /// A registered node.
+    ///
+    /// @param fencedSinceMs wall time; empty if it serves, or if that is not known
+    /// @param process empty if it did not respond
+    public record Node(
+            BrokerState state,
+            OptionalLong fencedSinceMs,
+            boolean isController,
+            boolean isVoter,
+            int leaderships,
+            int replicas,
+            StopAdvice stopAdvice,
+            Optional<ProcessInfo> process) {}
+
+    /// All registered nodes.
+    ///
+    /// @param atMs wall time of the survey
+    public record NodeList(List<Node> nodes, long atMs) {}
+
+    /// A result, and the versions of the facts that it follows from.
+    private record Cached<T>(long collectedAtMs, long metadataOffset, T result) {}
+
+    private final MetadataSource metadata;
+    private final AccessControl access;
+    private final EffectiveConfigs configs;
+    private final IncidentTracker incidents;
+    private final ClusterStatusCollector collector;
+    private final boolean hasKafkaGateway;
+    private final AtomicReference<@Nullable Cached<ClusterHealth>> health = new AtomicReference<>();
+    private final AtomicReference<@Nullable Cached<NodeList>> nodes = new AtomicReference<>();
+
+    /// @param incidents must be subscribed to the metadata
+    /// @param hasKafkaGateway whether `kafka.advertised.address` is set
+    public HealthService(
+            MetadataSource metadata,
+            AccessControl access,
+            EffectiveConfigs configs,
+            IncidentTracker incidents,
+            ClusterStatusCollector collector,
+            boolean hasKafkaGateway) {
+        this.metadata = metadata;
+        this.access = access;
+        this.configs = configs;
+        this.incidents = incidents;
+        this.collector = collector;
+        this.hasKafkaGateway = hasKafkaGateway;
+    }
+
+    /// Evaluates the cluster's health for a client.
+    ///
+    /// @throws dev.weir.broker.error.ApiException if the caller may not describe the cluster
+    public CompletionStage<ClusterHealth> health(RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        return evaluate();
+    }
+
+    /// Evaluates the cluster's health for this node's own metrics.
+    public CompletableFuture<ClusterHealth> evaluate() {
+        return collectStatus()
+                .thenApply(
+                        clusterStatus -> cached(health, clusterStatus, HealthEvaluator::evaluate));
+    }
+
+    /// Describes each node, and whether it may be stopped.
+    ///
+    /// @throws dev.weir.broker.error.ApiException if the caller may not describe the cluster
+    public CompletionStage<NodeList> nodes(RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        return collectStatus()
+                .thenApply(clusterStatus -> cached(nodes, clusterStatus, this::describe));
+    }
+
+    private CompletableFuture<ClusterStatus> collectStatus() {
+        return collector
+                .current()
+                .thenCompose(
+                        clusterStatus -> {
+                            long offset =
+                                    QuorumHealth.of(clusterStatus, incidents.image())
+                                            .map(QuorumHealth::metadataOffset)
+                                            .orElse(0L);
+                            var caughtUp = new CompletableFuture<ClusterStatus>();
+                            awaitMetadata(
+                                    offset,
+                                    StreamTimer.nowMs() + CATCH_UP_TIMEOUT_MS,
+                                    () -> caughtUp.complete(clusterStatus));
+                            return caughtUp;
+                        });
+    }
+
+    /// Polls instead of waiting for the image, so that nothing accumulates on a node that is cut
+    /// off and the evaluation does not run on the thread that applies metadata.
+    private void awaitMetadata(long offset, long deadlineMs, Runnable callback) {
+        if (incidents.image().offset() >= offset || StreamTimer.nowMs() >= deadlineMs) {
+            callback.run();
+        } else {
+            CompletableFuture.delayedExecutor(CATCH_UP_TIMEOUT_MS / 50, TimeUnit.MILLISECONDS)
+                    .execute(() -> awaitMetadata(offset, deadlineMs, callback));
+        }
+    }
+
+    private <T> T cached(
+            AtomicReference<@Nullable Cached<T>> cache,
+            ClusterStatus clusterStatus,
+            Function<ClusterFacts, T> evaluation) {
+        var image = incidents.image();
+        var entry = cache.get();
+        if (entry == null
+                || entry.collectedAtMs != clusterStatus.atMs()
+                || entry.metadataOffset != image.offset()) {
+            entry =
+                    new Cached<>(
+                            clusterStatus.atMs(),
+                            image.offset(),
+                            evaluation.apply(facts(clusterStatus, image)));
+            cache.set(entry);
+        }
+        return entry.result;
+    }
+
+    private ClusterFacts facts(ClusterStatus clusterStatus, ClusterImage image) {
+        var fencedSinceMs = new HashMap<Integer, Long>();
+        for (var broker : image.brokers().all()) {
+            incidents
+                    .fencedSince(broker.nodeId())
+                    .ifPresent(ms -> fencedSinceMs.put(broker.nodeId(), ms));
+        }
+        var status = metadata.status();
+        return new ClusterFacts(
+                status.nodeId(),
+                image,
+                configs.resolver(image),
+                status.leaderId(),
+                new TreeMap<>(incidents.unhealthyPartitions()),
+                fencedSinceMs,
+                clusterStatus,
+                collector.trends(),
+                hasKafkaGateway);
+    }
+
+    private NodeList describe(ClusterFacts facts) {
+        var leaderships = new HashMap<Integer, Integer>();
+        var replicas = new HashMap<Integer, Integer>();
+        for (var topic : facts.image().topics().all()) {
+            for (var partition : topic.partitions()) {
+                partition.leader().ifPresent(id -> leaderships.merge(id, 1, Integer::sum));
+                partition.replicas().forEach(id -> replicas.merge(id, 1, Integer::sum));
+            }
+        }
+        var voters = metadata.status().voters().stream().map(voter -> voter.nodeId()).toList();
+        var described = new ArrayList<Node>();
+        for (var broker : facts.image().brokers().all()) {
+            int id = broker.nodeId();
+            described.add(
+                    new Node(
+                            broker,
+                            incidents.fencedSince(id),
+                            facts.leaderId().equals(OptionalInt.of(id)),
+                            voters.contains(id),
+                            leaderships.getOrDefault(id, 0),
+                            replicas.getOrDefault(id, 0),
+                            StopAdvice.of(id, facts),
+                            Optional.ofNullable(facts.clusterStatus().nodes().get(id))
+                                    .map(NodeReport::process)));
+        }
+        return new NodeList(List.copyOf(described), facts.clusterStatus().atMs());
+    }
+}

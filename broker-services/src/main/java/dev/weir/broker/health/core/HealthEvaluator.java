@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.health.core.ClusterHealth.Status;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.Severity;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Evaluates the health of the cluster. It is the only place that does: every view shows its
+/// result.
+///
+/// The cluster is healthy only on positive evidence: an active controller has responded, the
+/// evaluating node's metadata is as new as the controller's, and every unfenced node has reported.
+/// A pure function; see ADR 0027.
+public final class HealthEvaluator {
+
+    /// Findings that hold up a rolling restart although they are not broken.
+    private static final Set<HealthCode> NOT_READY =
+            EnumSet.of(
+                    HealthCode.VOTER_UNREACHABLE,
+                    HealthCode.VOTER_ADDRESS_LOOPBACK,
+                    HealthCode.METADATA_STALE,
+                    HealthCode.NODE_DOWN,
+                    HealthCode.NODE_UNREACHABLE,
+                    HealthCode.NODE_STALLED,
+                    HealthCode.PARTITIONS_UNDER_REPLICATED);
+
+    /// Findings that are not broken, but under which some requests may fail or wait.
+    private static final Set<HealthCode> MAY_FAIL_REQUESTS =
+            EnumSet.of(
+                    HealthCode.METADATA_STALE,
+                    HealthCode.NODE_UNREACHABLE,
+                    HealthCode.NODE_STALLED,
+                    HealthCode.CLIENT_ADDRESS_UNREACHABLE,
+                    HealthCode.REQUESTS_FAILING,
+                    HealthCode.REPLICAS_CORRUPT);
+
+    /// Sorting is stable, so findings of equal rank keep the order in which they were added.
+    private static final Comparator<ClusterFinding> MOST_URGENT_FIRST =
+            Comparator.comparing((ClusterFinding finding) -> !finding.actionRequired())
+                    .thenComparing(ClusterFinding::severity);
+
+    private final ClusterFacts facts;
+    private final Optional<QuorumHealth> quorum;
+    private final boolean isMetadataCurrent;
+    private final UnhealthyPartitionFindings partitions;
+    private final LaggingGroups groups;
+    private final List<ClusterFinding> findings = new ArrayList<>();
+
+    private HealthEvaluator(ClusterFacts facts) {
+        this.facts = facts;
+        quorum = QuorumHealth.of(facts.clusterStatus(), facts.image());
+        isMetadataCurrent =
+                quorum.isPresent() && facts.image().offset() >= quorum.get().metadataOffset();
+        partitions = UnhealthyPartitionFindings.of(facts, quorum.isPresent());
+        groups = LaggingGroups.of(facts);
+    }
+
+    /// Evaluates the facts.
+    public static ClusterHealth evaluate(ClusterFacts facts) {
+        var evaluator = new HealthEvaluator(facts);
+        evaluator.collectFindings();
+        return evaluator.result();
+    }
+
+    private void collectFindings() {
+        findings.addAll(QuorumFindings.of(facts, quorum));
+        Stream.concat(partitions.findings().stream(), NodeFindings.of(facts, quorum).stream())
+                .map(finding -> isMetadataCurrent ? finding : finding.asLastKnown())
+                .forEach(findings::add);
+        findings.addAll(AddressFindings.of(facts));
+        for (var report : facts.clusterStatus().nodes().values()) {
+            findings.addAll(NodeReportFindings.of(facts, report));
+        }
+        if (partitions.underMinIsr() > 0) {
+            // The high watermark does not move below min.insync.replicas, which is already
+            // reported.
+            findings.removeIf(finding -> finding.code() == HealthCode.HIGH_WATERMARK_STALLED);
+        }
+        if (quorum.isPresent() && !isMetadataCurrent) {
+            findings.add(staleMetadata(quorum.get()));
+        }
+        findings.addAll(groups.findings());
+        findings.sort(MOST_URGENT_FIRST);
+    }
+
+    private ClusterFinding staleMetadata(QuorumHealth known) {
+        return ClusterFinding.degraded(
+                HealthCode.METADATA_STALE,
+                Subject.node(facts.nodeId()),
+                "The metadata of node " + facts.nodeId() + " is out of date",
+                "It is at offset %d and the controller is at %d. Ask the controller, node %d."
+                        .formatted(
+                                facts.image().offset(),
+                                known.metadataOffset(),
+                                known.controllerId()));
+    }
+
+    private ClusterHealth result() {
+        var status = status();
+        var counts =
+                new ClusterHealth.Counts(
+                        partitions.leaderless(),
+                        partitions.underMinIsr(),
+                        facts.unhealthyPartitions().size(),
+                        NodeFindings.fenced(facts).size());
+        var lag = new ClusterHealth.Lag(groups.maxLagMs(), groups.growing());
+        return new ClusterHealth(
+                status,
+                status != Status.UNHEALTHY && !hasAny(NOT_READY),
+                title(status),
+                detail(),
+                List.copyOf(findings),
+                facts.image().offset(),
+                quorum,
+                isMetadataCurrent ? Optional.of(counts) : Optional.empty(),
+                isLagKnown() || lag.maxMs() > 0 ? Optional.of(lag) : Optional.empty());
+    }
+
+    private Status status() {
+        if (findings.stream().anyMatch(finding -> finding.severity() == Severity.BROKEN)) {
+            return Status.UNHEALTHY;
+        }
+        if (!isMetadataCurrent) {
+            return Status.UNKNOWN;
+        }
+        return findings.isEmpty() ? Status.HEALTHY : Status.DEGRADED;
+    }
+
+    private boolean hasAny(Set<HealthCode> codes) {
+        return findings.stream().anyMatch(finding -> codes.contains(finding.code()));
+    }
+
+    private boolean isLagKnown() {
+        return isMetadataCurrent
+                && partitions.leaderless() == 0
+                && facts.unfenced().stream()
+                        .map(node -> facts.clusterStatus().nodes().get(node.nodeId()))
+                        .allMatch(report -> report != null && report.isComplete());
+    }
+
+    private String title(Status status) {
+        if (quorum.isEmpty()) {
+            return "Node " + facts.nodeId() + " reaches no active controller.";
+        }
+        if (!isMetadataCurrent) {
+            return "Node " + facts.nodeId() + " cannot tell the state of the cluster.";
+        }
+        if (partitions.leaderless() > 0) {
+            return FindingText.partitions(partitions.leaderless())
+                    + (partitions.leaderless() == 1 ? " has" : " have")
+                    + " no leader: nothing is written or read there.";
+        }
+        if (partitions.underMinIsr() > 0) {
+            return FindingText.partitions(partitions.underMinIsr())
+                    + (partitions.underMinIsr() == 1 ? " takes" : " take")
+                    + " no writes.";
+        }
+        if (status == Status.HEALTHY) {
+            return "All is well.";
+        }
+        if (status == Status.UNHEALTHY) {
+            return FindingText.sentence(findings.getFirst().title());
+        }
+        var service =
+                hasAny(MAY_FAIL_REQUESTS)
+                        ? "Some writes or reads may fail. "
+                        : "Writes and reads go on. ";
+        long actionCount = findings.stream().filter(ClusterFinding::actionRequired).count();
+        return switch ((int) actionCount) {
+            case 0 -> service + "What is wrong mends itself.";
+            case 1 -> service + "One thing needs you.";
+            default -> service + FindingText.count(actionCount) + " things need you.";
+        };
+    }
+
+    private String detail() {
+        if (!isMetadataCurrent) {
+            return "The state of the partitions is unknown, because this node's metadata may be out"
+                    + " of date. Of the %d nodes that it knows, %s responded."
+                            .formatted(
+                                    facts.image().brokers().all().size(),
+                                    FindingText.nodes(facts.clusterStatus().nodes().keySet()));
+        }
+        var serving = facts.unfenced();
+        long responding =
+                serving.stream().filter(node -> facts.hasResponded(node.nodeId())).count();
+        var nodes =
+                FindingText.count(responding) + (responding == 1 ? " node serves" : " nodes serve");
+        if (findings.isEmpty()) {
+            return nodes + ", every replica is in sync, " + lagDetail();
+        }
+        long all = facts.image().topics().partitionCount();
+        if (partitions.leaderless() > 0) {
+            return "The other "
+                    + FindingText.count(all - partitions.leaderless())
+                    + " partitions have a leader.";
+        }
+        if (partitions.underMinIsr() > 0) {
+            return "Every partition has a leader, and the other "
+                    + FindingText.count(all - partitions.underMinIsr())
+                    + " have enough replicas in sync.";
+        }
+        return nodes
+                + ", every partition has a leader."
+                + (partitions.withSingleIsr() == 0
+                        ? ""
+                        : " "
+                                + FindingText.partitions(partitions.withSingleIsr())
+                                + (partitions.withSingleIsr() == 1 ? " has" : " have")
+                                + " one good copy now.");
+    }
+
+    private String lagDetail() {
+        long lagMs = groups.maxLagMs();
+        return "no active group is known to be more than "
+                + (lagMs <= 1_000 ? "a second" : FindingText.roundedDuration(lagMs))
+                + " behind."
+                + (groups.unknown() == 0
+                        ? ""
+                        : " Groups whose lag is unknown in some partitions: "
+                                + groups.unknown()
+                                + ".")
+                + (groups.ignored() == 0
+                        ? ""
+                        : " Groups with unread records and no members: " + groups.ignored() + ".");
+    }
+}

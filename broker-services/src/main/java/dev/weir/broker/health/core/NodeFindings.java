@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.metadata.image.BrokerState;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Findings about nodes that are fenced or have a failed disk, according to the metadata.
+final class NodeFindings {
+
+    /// Nodes that were fenced within this time of each other probably have a common cause.
+    private static final long CORRELATION_WINDOW_MS = 5_000;
+
+    private NodeFindings() {}
+
+    static List<ClusterFinding> of(ClusterFacts facts, Optional<QuorumHealth> quorum) {
+        var findings = new ArrayList<ClusterFinding>();
+        var fenced = fenced(facts);
+        if (!fenced.isEmpty()) {
+            findings.add(down(fenced, facts, quorum));
+        }
+        for (var broker : facts.image().brokers().all()) {
+            int failed = broker.failedDirectories().size();
+            if (failed > 0) {
+                findings.add(
+                        ClusterFinding.broken(
+                                HealthCode.DISK_FAILED,
+                                Subject.node(broker.nodeId()),
+                                (failed == 1 ? "A disk" : failed + " disks")
+                                        + " of node "
+                                        + broker.nodeId()
+                                        + " failed",
+                                "Other nodes lead what was there. The node's log names the first"
+                                        + " error: repair or replace the disk, then start the node"
+                                        + " again."));
+            }
+        }
+        return findings;
+    }
+
+    static List<Integer> fenced(ClusterFacts facts) {
+        return facts.image().brokers().all().stream()
+                .filter(BrokerState::isFenced)
+                .map(BrokerState::nodeId)
+                .toList();
+    }
+
+    private static ClusterFinding down(
+            List<Integer> nodes, ClusterFacts facts, Optional<QuorumHealth> quorum) {
+        var since = nodes.stream().map(id -> facts.fencedSinceMs().getOrDefault(id, 0L)).toList();
+        long first = since.stream().mapToLong(Long::longValue).min().orElse(0);
+        long last = since.stream().mapToLong(Long::longValue).max().orElse(0);
+        boolean isCorrelated =
+                nodes.size() > 1 && first > 0 && last - first <= CORRELATION_WINDOW_MS;
+        var margin =
+                quorum.filter(known -> !known.unavailable().isEmpty())
+                        .map(known -> " " + known.marginText())
+                        .orElse("");
+        return ClusterFinding.degraded(
+                        HealthCode.NODE_DOWN,
+                        Subject.node(nodes.getFirst()),
+                        FindingText.capitalize(FindingText.nodes(nodes))
+                                + (nodes.size() == 1 ? " is" : " are")
+                                + " not heard",
+                        (isCorrelated
+                                        ? "They went at the same time: look at what they share,"
+                                                + " power or network."
+                                        : "Start it again, or look at its log and its network."
+                                                + " Others lead what it led, where they have a"
+                                                + " copy.")
+                                + margin)
+                .withSinceMs(first);
+    }
+}

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.status.core.NodeDiagnostics.FailingRequests;
+import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.status.core.NodeReport.Directory;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Findings about what one node reports of itself.
+final class NodeReportFindings {
+
+    /// A symptom that lasts this long is a finding. With the sampling period and the time for a
+    /// survey, this keeps a failure from staying unreported for more than 10 s.
+    static final long SYMPTOM_THRESHOLD_MS = 3_500;
+
+    /// A disk with a smaller share of free space needs an operator.
+    private static final double MIN_FREE_RATIO = 0.10;
+
+    /// A disk with less free space accepts no more records: logs leave 64 MiB to the metadata, and
+    /// grow in steps of several MiB.
+    private static final long FULL_BYTES = 72L << 20;
+
+    private final ClusterFacts facts;
+    private final NodeReport report;
+    private final Subject subject;
+    private final String node;
+    private final List<ClusterFinding> findings = new ArrayList<>();
+
+    private NodeReportFindings(ClusterFacts facts, NodeReport report) {
+        this.facts = facts;
+        this.report = report;
+        this.subject = Subject.node(report.nodeId());
+        this.node = "Node " + report.nodeId();
+    }
+
+    static List<ClusterFinding> of(ClusterFacts facts, NodeReport report) {
+        var evaluation = new NodeReportFindings(facts, report);
+        evaluation.addProblems();
+        evaluation.addDelays();
+        evaluation.addDisks();
+        evaluation.addProcess();
+        report.diagnostics().replicaFaults().forEach(evaluation::addReplicaFault);
+        return evaluation.findings;
+    }
+
+    private void addProblems() {
+        for (var problem : report.diagnostics().problems()) {
+            findings.add(
+                    new ClusterFinding(
+                            problem.code(),
+                            problem.severity(),
+                            true,
+                            subject,
+                            node + ": " + problem.message(),
+                            FindingText.sentence(problem.remedy()),
+                            "",
+                            0));
+        }
+    }
+
+    private void addDelays() {
+        var diagnostics = report.diagnostics();
+        if (diagnostics.oldestWorkMs() >= SYMPTOM_THRESHOLD_MS) {
+            degraded(
+                    HealthCode.NODE_STALLED,
+                    node
+                            + " has been waiting for a disk or a thread for "
+                            + FindingText.duration(diagnostics.oldestWorkMs()),
+                    "Requests that need it wait as well. Check its disks (dmesg, iostat) and its"
+                            + " CPU load.");
+        }
+        if (facts.isFenced(report.nodeId())) {
+            return;
+        }
+        if (diagnostics.metadataLagMs() >= SYMPTOM_THRESHOLD_MS) {
+            degraded(
+                    HealthCode.METADATA_STALE,
+                    node
+                            + " has not applied a metadata change for "
+                            + FindingText.duration(diagnostics.metadataLagMs()),
+                    "It may not know which partitions it leads. Check its connection to the"
+                            + " controller, its disks and its log.");
+        }
+        var reasons =
+                diagnostics.failingRequests().stream()
+                        .filter(each -> each.durationMs() >= SYMPTOM_THRESHOLD_MS)
+                        .map(FailingRequests::reason)
+                        .toList();
+        if (!reasons.isEmpty()) {
+            degraded(
+                    HealthCode.REQUESTS_FAILING,
+                    node
+                            + " keeps rejecting client requests: "
+                            + FindingText.abbreviatedList(reasons),
+                    "If no other finding explains it, see the node's log and docs/errors.md.");
+        }
+        if (!report.isComplete()) {
+            findings.add(
+                    ClusterFinding.degraded(
+                                    HealthCode.REPORT_INCOMPLETE,
+                                    subject,
+                                    node + " has not reported all of its partitions and groups",
+                                    "It is loading consumer groups or is busy. Their lag is unknown"
+                                            + " until it has finished.")
+                            .selfHealing());
+        }
+    }
+
+    private void addDisks() {
+        var disks =
+                report.process().directories().stream()
+                        .filter(disk -> disk.totalBytes() > 0)
+                        .sorted(Comparator.comparingDouble(NodeReportFindings::freeRatio))
+                        .toList();
+        boolean isRejecting =
+                report.diagnostics().replicaFaults().stream()
+                        .anyMatch(fault -> fault.kind() == ReplicaFault.Kind.FULL);
+        for (var disk : disks) {
+            var remedy =
+                    "Free space at "
+                            + disk.path()
+                            + ", or let a large topic keep less (retention.bytes). ";
+            if (disk.freeBytes() < FULL_BYTES || (isRejecting && disk.equals(disks.getFirst()))) {
+                findings.add(
+                        ClusterFinding.broken(
+                                HealthCode.DISK_FULL,
+                                subject,
+                                "The disk of node %d at %s is full"
+                                        .formatted(report.nodeId(), disk.path()),
+                                remedy + "Its replicas accept no more records; reads go on."));
+            } else if (freeRatio(disk) < MIN_FREE_RATIO) {
+                long used = 100 - disk.freeBytes() * 100 / disk.totalBytes();
+                degraded(
+                        HealthCode.DISK_NEARLY_FULL,
+                        "The disk of node " + report.nodeId() + " is " + used + " % full",
+                        remedy + "At the end writes are refused, and reads go on.");
+            }
+        }
+    }
+
+    private static double freeRatio(Directory disk) {
+        return (double) disk.freeBytes() / disk.totalBytes();
+    }
+
+    private void addProcess() {
+        if (report.process().isGcOverloaded()) {
+            degraded(
+                    HealthCode.GC_OVERLOADED,
+                    node + " spends too much time in garbage collection pauses",
+                    "Its heap may be too small, or a lack of CPU or swapping may lengthen the"
+                        + " pauses. Check the machine's load. If it is normal, increase the heap"
+                        + " (WEIR_HEAP) or reduce the node's load. Healthy nodes lead its"
+                        + " partitions where they have a replica in sync, until its pauses have"
+                        + " been normal for a while.");
+        }
+        var warning = report.process().clockWarning();
+        if (!warning.isEmpty()) {
+            findings.add(
+                    ClusterFinding.degraded(
+                                    HealthCode.CLOCK_UNRELIABLE,
+                                    subject,
+                                    node + " removes nothing for its age",
+                                    FindingText.sentence(warning)
+                                            + " Set the clocks right, by NTP for example.")
+                            .withCommand("weir cluster describe"));
+        }
+    }
+
+    private void addReplicaFault(ReplicaFault fault) {
+        var topic = facts.image().topics().topic(fault.example().topicId());
+        if (topic.isEmpty()
+                || fault.durationMs() < SYMPTOM_THRESHOLD_MS
+                || facts.isFenced(report.nodeId())) {
+            return;
+        }
+        var name = topic.get().name() + "-" + fault.example().partition();
+        var replicas =
+                fault.count() == 1
+                        ? name
+                        : FindingText.partitions(fault.count()) + ", such as " + name;
+        var command =
+                "weir explain partition " + topic.get().name() + " " + fault.example().partition();
+        replicaFinding(fault, name, replicas)
+                .ifPresent(finding -> findings.add(finding.withCommand(command)));
+    }
+
+    private Optional<ClusterFinding> replicaFinding(
+            ReplicaFault fault, String example, String replicas) {
+        return switch (fault.kind()) {
+            case STALLED ->
+                    Optional.of(
+                            ClusterFinding.broken(
+                                    HealthCode.HIGH_WATERMARK_STALLED,
+                                    subject,
+                                    "%s leads %s and has committed nothing there for %s"
+                                            .formatted(
+                                                    node,
+                                                    example,
+                                                    FindingText.duration(fault.durationMs())),
+                                    "Writes with acks=all wait, and consumers get no new records. A"
+                                            + " replica's disk or network is slow or has failed."));
+            case OFFLINE ->
+                    Optional.of(
+                            ClusterFinding.broken(
+                                    HealthCode.REPLICAS_OFFLINE,
+                                    subject,
+                                    node + " cannot use its replica of " + replicas,
+                                    "The node's log names the cause."));
+            case CORRUPT ->
+                    Optional.of(
+                            ClusterFinding.degraded(
+                                    HealthCode.REPLICAS_CORRUPT,
+                                    subject,
+                                    node + " has corrupt records in " + replicas,
+                                    "They are repaired from another replica if one has them;"
+                                            + " otherwise reading them fails. Check the disk."));
+            case AHEAD ->
+                    Optional.of(
+                            ClusterFinding.degraded(
+                                    HealthCode.REPLICAS_AHEAD,
+                                    subject,
+                                    node
+                                            + " has committed records that the leader lacks in "
+                                            + replicas,
+                                    "It keeps them and does not follow. See WeirReplicaAhead in"
+                                            + " docs/runbook.md."));
+            // Reported by the name of the disk.
+            case FULL -> Optional.empty();
+        };
+    }
+
+    private void degraded(HealthCode code, String title, String detail) {
+        findings.add(ClusterFinding.degraded(code, subject, title, detail));
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.status.core.NodeDiagnostics.Voter;
+import dev.weir.metadata.image.BrokerState;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Findings about the controller and the voters of the metadata quorum.
+final class QuorumFindings {
+
+    private static final String COMMAND = "weir cluster quorum";
+
+    private QuorumFindings() {}
+
+    static List<ClusterFinding> of(ClusterFacts facts, Optional<QuorumHealth> known) {
+        if (known.isEmpty()) {
+            return List.of(withoutController(facts).withCommand(COMMAND));
+        }
+        var quorum = known.get();
+        var findings = new ArrayList<ClusterFinding>();
+        for (var voter : quorum.unavailable()) {
+            // The finding about a fenced node states the margin.
+            if (facts.image().brokers().broker(voter.nodeId()).stream()
+                    .noneMatch(BrokerState::isFenced)) {
+                findings.add(unreachable(voter, quorum));
+            }
+        }
+        for (var voter : quorum.voters()) {
+            if (quorum.isAvailableVoter(voter.nodeId())
+                    && facts.image().brokers().broker(voter.nodeId()).isEmpty()) {
+                findings.add(unregistered(voter));
+            }
+        }
+        return findings;
+    }
+
+    private static ClusterFinding withoutController(ClusterFacts facts) {
+        int leaderId = facts.leaderId().orElse(facts.nodeId());
+        if (!facts.hasResponded(leaderId)) {
+            return ClusterFinding.broken(
+                    HealthCode.CONTROLLER_UNRESPONSIVE,
+                    Subject.cluster(),
+                    "The controller, node " + leaderId + ", does not respond",
+                    "It was the last leader of the metadata quorum that node "
+                            + facts.nodeId()
+                            + " knows. Check its process, its log and the network.");
+        }
+        return ClusterFinding.broken(
+                HealthCode.NO_CONTROLLER,
+                Subject.cluster(),
+                "No controller is active",
+                "No partition gets a new leader and no topic can be created until a majority of"
+                        + " the voters is running and connected. Start the voters that are down. If"
+                        + " they are running, ask one of them: node "
+                        + facts.nodeId()
+                        + " may be cut off.");
+    }
+
+    private static ClusterFinding unregistered(Voter voter) {
+        return ClusterFinding.degraded(
+                HealthCode.NODE_DOWN,
+                Subject.node(voter.nodeId()),
+                "Node " + voter.nodeId() + " is a voter but has not registered as a broker",
+                "It is starting, or the controller rejects its registration. See its log.");
+    }
+
+    private static ClusterFinding unreachable(Voter voter, QuorumHealth quorum) {
+        return ClusterFinding.degraded(
+                        HealthCode.VOTER_UNREACHABLE,
+                        Subject.node(voter.nodeId()),
+                        "Voter %d does not respond to the controller at %s"
+                                .formatted(voter.nodeId(), voter.address()),
+                        quorum.marginText()
+                                + " Check that the node is running and that node "
+                                + quorum.controllerId()
+                                + " can connect to this address.")
+                .withCommand(COMMAND);
+    }
+}

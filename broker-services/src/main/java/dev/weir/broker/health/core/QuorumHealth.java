@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.status.core.ClusterStatus;
+import dev.weir.broker.status.core.NodeDiagnostics.ControllerView;
+import dev.weir.broker.status.core.NodeDiagnostics.Voter;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// The margin of the metadata quorum, as the active controller reported it. Immutable.
+///
+/// @param metadataOffset of the controller's image
+/// @param voters the whole configuration
+/// @param unavailable the voters that are not in contact with the controller
+public record QuorumHealth(
+        int controllerId, long metadataOffset, List<Voter> voters, List<Voter> unavailable) {
+
+    /// Voters respond several times a second.
+    private static final long CONTACT_TIMEOUT_MS = 4_000;
+
+    /// Returns the view of the responding controller with the highest term, unless it has lost
+    /// contact with the majority and may have been replaced.
+    public static Optional<QuorumHealth> of(ClusterStatus survey, ClusterImage image) {
+        return survey.nodes().values().stream()
+                .filter(node -> node.diagnostics().controller().isPresent())
+                .max(Comparator.comparingLong(node -> view(node).term()))
+                .map(node -> of(node.nodeId(), view(node), survey, image))
+                .filter(quorum -> quorum.spareVoters() >= 0);
+    }
+
+    private static ControllerView view(NodeReport controller) {
+        return controller.diagnostics().controller().orElseThrow();
+    }
+
+    private static QuorumHealth of(
+            int controllerId, ControllerView view, ClusterStatus survey, ClusterImage image) {
+        var unavailable =
+                view.voters().stream()
+                        .filter(
+                                voter ->
+                                        voter.contactAgeMs().orElse(Long.MAX_VALUE)
+                                                        >= CONTACT_TIMEOUT_MS
+                                                || isDown(voter.nodeId(), survey, image))
+                        .toList();
+        return new QuorumHealth(controllerId, view.metadataOffset(), view.voters(), unavailable);
+    }
+
+    /// A node that has just stopped is known to be gone before its contact times out.
+    private static boolean isDown(int nodeId, ClusterStatus survey, ClusterImage image) {
+        return !survey.nodes().containsKey(nodeId)
+                && image.brokers().broker(nodeId).filter(BrokerState::isFenced).isPresent();
+    }
+
+    /// Returns how many more voters can fail before the quorum loses its majority.
+    public int spareVoters() {
+        return availableVoters() - (voters.size() / 2 + 1);
+    }
+
+    int availableVoters() {
+        return voters.size() - unavailable.size();
+    }
+
+    boolean isAvailableVoter(int nodeId) {
+        return voters.stream()
+                .anyMatch(voter -> voter.nodeId() == nodeId && !unavailable.contains(voter));
+    }
+
+    /// Describes the margin in one sentence.
+    String marginText() {
+        return "%d of %d voters are available, so %s."
+                .formatted(
+                        availableVoters(),
+                        voters.size(),
+                        spareVoters() == 0
+                                ? "the cluster loses its controller if another one stops"
+                                : spareVoters() + " more may fail");
+    }
+}

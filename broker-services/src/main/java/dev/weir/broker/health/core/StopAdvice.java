@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.List;
+
+/// Whether a node may be stopped now, as somebody asks who restarts them one by one.
+///
+/// @param safeToStop whether nothing would stand still without it
+/// @param reason what would, or what is to be known all the same; empty: nothing
+public record StopAdvice(boolean safeToStop, String reason) {
+
+    /// Evaluates one node. Nodes that did not respond are not counted on to take over, and no node
+    /// may be stopped while the state of the cluster is unknown.
+    public static StopAdvice of(int nodeId, ClusterFacts facts) {
+        var quorum = QuorumHealth.of(facts.clusterStatus(), facts.image()).orElse(null);
+        if (quorum == null || facts.image().offset() < quorum.metadataOffset()) {
+            return new StopAdvice(
+                    false, "node " + facts.nodeId() + " cannot tell the state of the cluster");
+        }
+        if (quorum.isAvailableVoter(nodeId)
+                && quorum.voters().size() > 1
+                && quorum.spareVoters() == 0) {
+            int remaining = quorum.availableVoters() - 1;
+            return new StopAdvice(
+                    false,
+                    "the metadata quorum needs it: "
+                            + remaining
+                            + (remaining == 1 ? " other voter is" : " other voters are")
+                            + " in contact");
+        }
+        if (facts.isFenced(nodeId)) {
+            return new StopAdvice(true, "it does not serve");
+        }
+        int soleReplicas = 0;
+        for (var topic : facts.image().topics().all()) {
+            if (topic.partitions().isEmpty()) {
+                continue;
+            }
+            int needed = facts.minInsync(topic);
+            for (int i = 0; i < topic.partitions().size(); i++) {
+                var state = topic.partitions().get(i);
+                if (!state.isr().contains(nodeId)) {
+                    continue;
+                }
+                long others =
+                        state.isr().stream()
+                                .filter(id -> id != nodeId && facts.hasResponded(id))
+                                .count();
+                if (state.replicas().size() == 1) {
+                    soleReplicas++;
+                } else if (others == 0 || (others < needed && state.isr().size() >= needed)) {
+                    return new StopAdvice(
+                            false,
+                            topic.name()
+                                    + "-"
+                                    + i
+                                    + " needs it"
+                                    + describeCondition(nodeId, state, facts)
+                                    + ": writes want "
+                                    + needed
+                                    + " of its "
+                                    + state.replicas().size()
+                                    + " replicas");
+                }
+            }
+        }
+        return new StopAdvice(
+                true,
+                soleReplicas == 0
+                        ? ""
+                        : FindingText.partitions(soleReplicas)
+                                + (soleReplicas == 1 ? " has its" : " have their")
+                                + " only copy there");
+    }
+
+    private static String describeCondition(int nodeId, PartitionState state, ClusterFacts facts) {
+        var missing =
+                state.replicas().stream()
+                        .filter(id -> id != nodeId && !state.isr().contains(id))
+                        .toList();
+        if (missing.isEmpty()) {
+            return "";
+        }
+        List<Integer> live = missing.stream().filter(id -> !facts.isFenced(id)).toList();
+        return live.isEmpty()
+                ? " while "
+                        + FindingText.nodes(missing)
+                        + (missing.size() == 1 ? " is" : " are")
+                        + " away"
+                : " until "
+                        + FindingText.nodes(live)
+                        + (live.size() == 1 ? " has" : " have")
+                        + " caught up";
+    }
+}

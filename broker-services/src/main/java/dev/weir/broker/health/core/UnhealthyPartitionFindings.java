@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.explain.core.LeaderReport;
+import dev.weir.broker.explain.core.LeaderlessFindings;
+import dev.weir.broker.explain.core.PartitionFacts;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.PartitionState;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// What is wrong with partitions, all of a kind in one finding: there may be thousands.
+///
+/// @param leaderless partitions that nobody leads
+/// @param underMinIsr those that are led and take no writes with acks=all
+/// @param withSingleIsr those of several replicas of which one is in sync
+record UnhealthyPartitionFindings(
+        int leaderless, int underMinIsr, int withSingleIsr, List<ClusterFinding> findings) {
+
+    /// Partitions of a kind.
+    private static final class Category {
+
+        private final List<String> names = new ArrayList<>();
+        private @Nullable Example example;
+        private long sinceMs = Long.MAX_VALUE;
+
+        void add(TopicImage topic, TopicIdPartition id, PartitionState state, long since) {
+            if (example == null) {
+                example = new Example(topic, id.partition(), state);
+            }
+            names.add(topic.name() + "-" + id.partition());
+            sinceMs = Math.min(sinceMs, since);
+        }
+
+        /// `orders-0 has`, `12 partitions have`.
+        String subject(String singular, String plural) {
+            return names.size() == 1
+                    ? names.getFirst() + " " + singular
+                    : FindingText.partitions(names.size()) + " " + plural;
+        }
+
+        /// `, orders-0 and orders-3 among them`.
+        String examples() {
+            return names.size() == 1
+                    ? ""
+                    : ", "
+                            + String.join(" and ", names.subList(0, Math.min(2, names.size())))
+                            + (names.size() == 2 ? "" : " among them");
+        }
+
+        /// The first of them; there has to be one.
+        Example example() {
+            return Objects.requireNonNull(example);
+        }
+    }
+
+    /// The partition by which a kind is explained.
+    private record Example(TopicImage topic, int partition, PartitionState state) {
+
+        String explainCommand() {
+            return "weir explain partition " + topic.name() + " " + partition;
+        }
+    }
+
+    static UnhealthyPartitionFindings of(ClusterFacts facts, boolean hasController) {
+        var leaderless = new Category();
+        var underMinIsr = new Category();
+        var catchingUp = new Category();
+        int withSingleIsr = 0;
+        for (var each : facts.unhealthyPartitions().entrySet()) {
+            var id = each.getKey();
+            var topic = facts.image().topics().topic(id.topicId()).orElse(null);
+            var state = facts.image().topics().partition(id).orElse(null);
+            if (topic == null || state == null) {
+                continue;
+            }
+            withSingleIsr += state.isr().size() == 1 && state.replicas().size() > 1 ? 1 : 0;
+            if (state.leader().isEmpty()) {
+                leaderless.add(topic, id, state, each.getValue());
+            } else if (state.isr().size() < facts.minInsync(topic)) {
+                underMinIsr.add(topic, id, state, each.getValue());
+            } else if (state.replicas().stream()
+                    .anyMatch(node -> !state.isr().contains(node) && !facts.isFenced(node))) {
+                catchingUp.add(topic, id, state, each.getValue());
+            }
+        }
+        var findings = new ArrayList<ClusterFinding>();
+        if (!leaderless.names.isEmpty()) {
+            findings.add(leaderless(leaderless, facts, hasController));
+        }
+        if (!underMinIsr.names.isEmpty()) {
+            findings.add(underMinIsr(underMinIsr, facts));
+        }
+        if (!catchingUp.names.isEmpty()) {
+            findings.add(catchingUp(catchingUp, facts));
+        }
+        return new UnhealthyPartitionFindings(
+                leaderless.names.size(), underMinIsr.names.size(), withSingleIsr, findings);
+    }
+
+    private static ClusterFinding leaderless(
+            Category category, ClusterFacts facts, boolean hasController) {
+        var example = category.example();
+        var finding =
+                LeaderlessFindings.of(
+                        new PartitionFacts(
+                                facts.image(),
+                                example.topic(),
+                                example.partition(),
+                                facts.configs(),
+                                hasController,
+                                new LeaderReport.Unavailable("there is none")));
+        return ClusterFinding.broken(
+                        HealthCode.PARTITIONS_OFFLINE,
+                        Subject.topic(example.topic().name()),
+                        category.subject("has no leader", "have no leader") + category.examples(),
+                        FindingText.sentence(finding.cause())
+                                + " "
+                                + FindingText.sentence(finding.advice()))
+                .withCommand(example.explainCommand())
+                .withSinceMs(category.sinceMs);
+    }
+
+    private static ClusterFinding underMinIsr(Category category, ClusterFacts facts) {
+        var example = category.example();
+        int inSync = example.state().isr().size();
+        int needed = facts.minInsync(example.topic());
+        return ClusterFinding.broken(
+                        HealthCode.PARTITIONS_UNDER_MIN_ISR,
+                        Subject.topic(example.topic().name()),
+                        category.subject("takes", "take")
+                                + " no writes with acks=all"
+                                + category.examples(),
+                        "%d of %d replicas %s in sync, min.insync.replicas asks for %d. %s is enough."
+                                .formatted(
+                                        inSync,
+                                        example.state().replicas().size(),
+                                        inSync == 1 ? "is" : "are",
+                                        needed,
+                                        needed - inSync == 1
+                                                ? "One more node"
+                                                : needed - inSync + " more nodes"))
+                .withCommand(example.explainCommand())
+                .withSinceMs(category.sinceMs);
+    }
+
+    private static ClusterFinding catchingUp(Category category, ClusterFacts facts) {
+        var example = category.example();
+        var lagging =
+                example.state().replicas().stream()
+                        .filter(
+                                node ->
+                                        !example.state().isr().contains(node)
+                                                && !facts.isFenced(node))
+                        .toList();
+        var title =
+                category.names.size() == 1
+                        ? category.names.getFirst()
+                                + " has "
+                                + example.state().isr().size()
+                                + " of "
+                                + example.state().replicas().size()
+                                + " replicas in sync"
+                        : FindingText.partitions(category.names.size())
+                                + " lack a replica in sync"
+                                + category.examples();
+        return ClusterFinding.degraded(
+                        HealthCode.PARTITIONS_UNDER_REPLICATED,
+                        Subject.topic(example.topic().name()),
+                        title,
+                        FindingText.sentence(
+                                FindingText.nodes(lagging)
+                                        + (lagging.size() == 1 ? " catches up" : " catch up")))
+                .selfHealing()
+                .withCommand(example.explainCommand())
+                .withSinceMs(category.sinceMs);
+    }
+}

@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.lifecycle.core;
+
+import dev.weir.broker.lifecycle.core.LifecycleEffect.StartApplyingMetadata;
+import dev.weir.broker.lifecycle.core.LifecycleEffect.Terminate;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// One process of a broker, from its start to its end, as the controller sees it.
+///
+/// ```
+///  Started ─▶ Asking ─▶ Registering ─▶ Registered ─▶ Joined
+///               ▲   stale, │             (follows,     (stream open,
+///               └─unknown──┘              silent)       fenced or live)
+/// ```
+///
+/// A process registers once. It names the registration that it replaces, which it asked the active
+/// controller for, so that a registration that was held up cannot replace a newer one (KIP-903). It
+/// acts on no image older than its registration, and opens its stream only once its replicas are
+/// what such an image says. Fenced or not is the controller's decision; the stream and its
+/// heartbeats are all that a broker can do about it.
+///
+/// **Ownership:** not thread-safe; one shell, or the simulator, drives it.
+public final class BrokerLifecycle {
+
+    /// Where the process is.
+    private enum Phase {
+        NEW,
+        QUERYING_REGISTRATION,
+        REGISTERING,
+        REGISTERED,
+        JOINED,
+        FAILED
+    }
+
+    private final LifecycleSettings settings;
+    private final ControllerCommand.RegisterBroker template;
+    private final PendingControllerCalls calls;
+    private final PartitionRequestQueue requests;
+    private final LogEndReporter logEndReporter;
+    private final ReplicaFaultReporter faults;
+    private final ControlledShutdownRequester shutdown;
+    private final TreeSet<UUID> failedDirectories = new TreeSet<>();
+    private final TreeSet<UUID> unproven = new TreeSet<>();
+    private final TreeSet<UUID> reportingDirectories = new TreeSet<>();
+
+    private Phase phase = Phase.NEW;
+    private ClusterImage appliedImage = ClusterImage.EMPTY;
+    private long registrationOffset;
+    private boolean isStreaming;
+    private boolean isLive;
+
+    /// When to ask again; [Long#MAX_VALUE] while an answer is awaited.
+    private long retryAtMs = Long.MAX_VALUE;
+
+    private long waitingSinceMs;
+    private long nextNoticeMs;
+    private String waitingFor = "the controller has not answered yet";
+    private long nextHeartbeatMs;
+    private long nextFailureReportMs;
+
+    /// @param settings times and limits
+    /// @param template the registration; the number that it replaces is filled in here
+    public BrokerLifecycle(LifecycleSettings settings, ControllerCommand.RegisterBroker template) {
+        this.settings = settings;
+        this.template = template;
+        unproven.addAll(template.unprovenDirectories());
+        this.calls = new PendingControllerCalls(settings.callTimeoutMs());
+        this.requests =
+                new PartitionRequestQueue(
+                        template.nodeId(), template.incarnation(), settings.maxInFlightRequests());
+        this.logEndReporter = new LogEndReporter(template.nodeId());
+        this.faults = new ReplicaFaultReporter(template.nodeId(), template.incarnation());
+        this.shutdown =
+                new ControlledShutdownRequester(
+                        template.nodeId(), template.incarnation(), settings);
+    }
+
+    /// Reacts to one event.
+    ///
+    /// @param nowMs monotonic time in milliseconds; never falls
+    /// @return what to do, in order
+    public List<LifecycleEffect> handle(LifecycleEvent event, long nowMs) {
+        var effects = new ArrayList<LifecycleEffect>();
+        switch (event) {
+            case LifecycleEvent.Started _ -> start(nowMs, effects);
+            case LifecycleEvent.CallCompleted(var callId, var outcome) ->
+                    calls.complete(callId)
+                            .ifPresent(purpose -> onResponse(purpose, outcome, nowMs, effects));
+            case LifecycleEvent.ImageApplied(var image) -> onImageApplied(image, nowMs, effects);
+            case LifecycleEvent.LogEndsRead(var ends) -> {
+                if (ends.isEmpty()) {
+                    logEndReporter.onReported(nowMs + settings.reportIntervalMs());
+                } else {
+                    var report =
+                            new ControllerCommand.ReportLogEnds(
+                                    template.nodeId(), template.incarnation(), ends);
+                    effects.add(
+                            calls.register(
+                                    report,
+                                    new PendingControllerCalls.Purpose.LogEndReport(),
+                                    nowMs));
+                }
+            }
+            case LifecycleEvent.IsrProposed proposal -> requests.addProposal(proposal);
+            case LifecycleEvent.FsyncCovered confirmation ->
+                    requests.addFsyncConfirmation(confirmation);
+            case LifecycleEvent.LeaderLacksRecords report ->
+                    requests.addIncompleteLeaderReport(report);
+            case LifecycleEvent.FaultyReplicas(var found) -> faults.setFaults(found);
+            case LifecycleEvent.DirectoryFailed(var directoryId) ->
+                    failedDirectories.add(directoryId);
+            case LifecycleEvent.ShutdownRequested(var timeoutMs) ->
+                    shutdown.start(phase == Phase.JOINED, timeoutMs, nowMs, effects);
+            case LifecycleEvent.Tick _ -> tick(nowMs, effects);
+        }
+        shutdown.tick(calls, nowMs, effects);
+        sendDueReports(nowMs, effects);
+        return effects;
+    }
+
+    /// Whether the cluster counts on this broker, as far as its own image shows.
+    public boolean isLive() {
+        return isLive;
+    }
+
+    /// Until when no [LifecycleEvent.Tick] is needed unless another event comes before: the next
+    /// heartbeat is all that time brings. Empty while something else is waited for.
+    ///
+    /// @return monotonic time in milliseconds
+    public OptionalLong idleUntilMs() {
+        boolean isIdle =
+                isLive
+                        && isStreaming
+                        && phase == Phase.JOINED
+                        && !shutdown.isStarted()
+                        && calls.isEmpty()
+                        && logEndReporter.isIdle()
+                        && faults.isUpToDate()
+                        && failedDirectories.isEmpty();
+        return isIdle ? OptionalLong.of(nextHeartbeatMs) : OptionalLong.empty();
+    }
+
+    private void start(long nowMs, List<LifecycleEffect> effects) {
+        beginWaiting(nowMs);
+        queryRegistration(nowMs, effects);
+    }
+
+    /// Notices count from the start of the process, or from when it was last fenced.
+    private void beginWaiting(long nowMs) {
+        waitingSinceMs = nowMs;
+        nextNoticeMs = nowMs + settings.noticeIntervalMs() / 5;
+    }
+
+    private void queryRegistration(long nowMs, List<LifecycleEffect> effects) {
+        phase = Phase.QUERYING_REGISTRATION;
+        retryAtMs = Long.MAX_VALUE;
+        var query = new ControllerCommand.GetRegistration(template.nodeId());
+        effects.add(
+                calls.register(
+                        query, new PendingControllerCalls.Purpose.RegistrationQuery(), nowMs));
+    }
+
+    private void retryLater(String reason, long nowMs) {
+        waitingFor = reason;
+        phase = Phase.QUERYING_REGISTRATION;
+        retryAtMs = nowMs + settings.retryBackoffMs();
+    }
+
+    private void onResponse(
+            PendingControllerCalls.Purpose purpose,
+            CommandOutcome outcome,
+            long nowMs,
+            List<LifecycleEffect> effects) {
+        switch (purpose) {
+            case PendingControllerCalls.Purpose.RegistrationQuery _ ->
+                    onRegistrationQueried(outcome, nowMs, effects);
+            case PendingControllerCalls.Purpose.Registration _ ->
+                    onRegistrationResponse(outcome, nowMs, effects);
+            case PendingControllerCalls.Purpose.LogEndReport _ -> {
+                boolean isAccepted = outcome instanceof CommandOutcome.Committed;
+                logEndReporter.onReported(
+                        nowMs
+                                + (isAccepted
+                                        ? settings.reportIntervalMs()
+                                        : settings.retryBackoffMs()));
+            }
+            case PendingControllerCalls.Purpose.FaultReport _ ->
+                    faults.onResponse(
+                            outcome instanceof CommandOutcome.Committed,
+                            nowMs + settings.retryBackoffMs());
+            case PendingControllerCalls.Purpose.DirectoryFailure(var directoryId) -> {
+                reportingDirectories.remove(directoryId);
+                nextFailureReportMs = nowMs + settings.retryBackoffMs();
+                if (isDecided(outcome)) {
+                    failedDirectories.remove(directoryId);
+                }
+            }
+            case PendingControllerCalls.Purpose.IsrProposal(var proposal) -> {
+                requests.onRequestCompleted();
+                effects.add(PartitionRequestQueue.toProposalResult(proposal, outcome));
+            }
+            case PendingControllerCalls.Purpose.PartitionReport _ -> requests.onRequestCompleted();
+            case PendingControllerCalls.Purpose.Shutdown _ ->
+                    shutdown.onResponse(outcome, appliedImage, nowMs, effects);
+        }
+    }
+
+    /// Whether asking again would bring nothing new.
+    private static boolean isDecided(CommandOutcome outcome) {
+        return switch (outcome) {
+            case CommandOutcome.Committed _ -> true;
+            case CommandOutcome.Rejected(var rejection, _) ->
+                    rejection.code() != CommandRejection.Code.BUSY;
+            case CommandOutcome.NotController _, CommandOutcome.Unknown _ -> false;
+        };
+    }
+
+    private void onRegistrationQueried(
+            CommandOutcome outcome, long nowMs, List<LifecycleEffect> effects) {
+        if (phase != Phase.QUERYING_REGISTRATION) {
+            return;
+        }
+        if (outcome
+                instanceof
+                CommandOutcome.Committed(
+                        CommandResult.CurrentRegistration(var number, var failed),
+                        _)) {
+            phase = Phase.REGISTERING;
+            markUnproven(failed, effects);
+            effects.add(
+                    calls.register(
+                            template.replacing(number, List.copyOf(unproven)),
+                            new PendingControllerCalls.Purpose.Registration(),
+                            nowMs));
+        } else {
+            retryLater(describe(outcome), nowMs);
+        }
+    }
+
+    /// A file system that went read-only could not record its failure. Until the machine restarts,
+    /// its page cache may hold pages that never reached the disk.
+    private void markUnproven(List<UUID> failed, List<LifecycleEffect> effects) {
+        for (var directory : failed) {
+            if (template.isSameBoot()
+                    && template.directories().contains(directory)
+                    && !template.offlineDirectories().contains(directory)
+                    && !template.staleDirectories().contains(directory)
+                    && unproven.add(directory)) {
+                effects.add(new LifecycleEffect.MarkUnproven(directory));
+            }
+        }
+    }
+
+    private void onRegistrationResponse(
+            CommandOutcome outcome, long nowMs, List<LifecycleEffect> effects) {
+        if (phase != Phase.REGISTERING) {
+            return;
+        }
+        switch (outcome) {
+            case CommandOutcome.Committed(CommandResult.Registered _, var offset) -> {
+                phase = Phase.REGISTERED;
+                registrationOffset = offset;
+                waitingFor = "its replicas have to follow metadata offset " + offset;
+                effects.add(new StartApplyingMetadata(offset));
+            }
+            case CommandOutcome.Rejected(var rejection, _)
+                    when rejection.code() == CommandRejection.Code.DUPLICATE_NODE_ID -> {
+                phase = Phase.FAILED;
+                effects.add(new LifecycleEffect.RejectedAsDuplicate(rejection.message()));
+            }
+            case CommandOutcome.Rejected(var rejection, _)
+                    when rejection.code() != CommandRejection.Code.STALE_REGISTRATION
+                            && rejection.code() != CommandRejection.Code.BUSY -> {
+                phase = Phase.FAILED;
+                effects.add(
+                        new Terminate("the controller refused this node: " + rejection.message()));
+            }
+            case CommandOutcome.Committed _,
+                    CommandOutcome.Rejected _,
+                    CommandOutcome.NotController _,
+                    CommandOutcome.Unknown _ ->
+                    retryLater(describe(outcome), nowMs);
+        }
+    }
+
+    private void onImageApplied(ClusterImage image, long nowMs, List<LifecycleEffect> effects) {
+        if (!isRegistered() || image.offset() < registrationOffset) {
+            return;
+        }
+        appliedImage = image;
+        logEndReporter.onImageApplied(image);
+        faults.onImageApplied(image);
+        var self = image.brokers().broker(template.nodeId());
+        if (self.map(BrokerState::incarnation).equals(Optional.of(template.incarnation()))) {
+            if (phase == Phase.REGISTERED && hasPreviouslyFailedDirectory(self.orElseThrow())) {
+                phase = Phase.FAILED;
+                effects.add(
+                        new Terminate(
+                                "the data directory had an I/O error in an earlier run, and the"
+                                        + " disk has kept no mark of it: check the disk, restart"
+                                        + " the machine, and start this node again"));
+                return;
+            }
+            if (phase == Phase.REGISTERED) {
+                join(nowMs, effects);
+            }
+            var nowLive = !self.orElseThrow().isFenced();
+            if (nowLive != isLive) {
+                isLive = nowLive;
+                if (!isLive) {
+                    beginWaiting(nowMs);
+                }
+                effects.add(new LifecycleEffect.LivenessChanged(nowLive));
+            }
+        } else if (!shutdown.isStarted()) {
+            phase = Phase.FAILED;
+            effects.add(
+                    new Terminate(
+                            self.isPresent()
+                                    ? "another process registered as node "
+                                            + template.nodeId()
+                                            + ": stop it, or give this one another node.id"
+                                    : "node "
+                                            + template.nodeId()
+                                            + " was removed from the cluster"));
+        }
+        shutdown.onImageApplied(image, effects);
+    }
+
+    /// Whether the controller did not restore a directory with the registration: this process does
+    /// not know of the failure, and would take for durable what may be in memory only.
+    private boolean hasPreviouslyFailedDirectory(BrokerState self) {
+        return template.directories().stream()
+                .filter(directory -> !template.offlineDirectories().contains(directory))
+                .anyMatch(self.failedDirectories()::contains);
+    }
+
+    private void join(long nowMs, List<LifecycleEffect> effects) {
+        phase = Phase.JOINED;
+        waitingFor = "the controller has to take this node in";
+        isStreaming = true;
+        effects.add(new LifecycleEffect.OpenSession());
+        sendHeartbeat(nowMs, effects);
+    }
+
+    private void sendHeartbeat(long nowMs, List<LifecycleEffect> effects) {
+        nextHeartbeatMs = nowMs + settings.heartbeatIntervalMs();
+        effects.add(new LifecycleEffect.SendHeartbeat());
+    }
+
+    private void tick(long nowMs, List<LifecycleEffect> effects) {
+        for (var purpose : calls.removeExpired(nowMs)) {
+            onResponse(purpose, new CommandOutcome.Unknown("no answer in time"), nowMs, effects);
+        }
+        if (isStreaming && nowMs >= nextHeartbeatMs) {
+            sendHeartbeat(nowMs, effects);
+        }
+        if (phase == Phase.QUERYING_REGISTRATION && nowMs >= retryAtMs && !shutdown.isStarted()) {
+            queryRegistration(nowMs, effects);
+        }
+        boolean isStarting = !shutdown.isStarted() && phase != Phase.FAILED && !isLive;
+        if (isStarting && nowMs >= nextNoticeMs) {
+            nextNoticeMs = nowMs + settings.noticeIntervalMs();
+            effects.add(new LifecycleEffect.LogWaiting(waitingFor, nowMs - waitingSinceMs));
+        }
+    }
+
+    /// What is repeated until it is heard.
+    private void sendDueReports(long nowMs, List<LifecycleEffect> effects) {
+        if (!isStreaming || phase == Phase.FAILED) {
+            return;
+        }
+        var due = logEndReporter.pollDuePartitions(nowMs);
+        if (!due.isEmpty()) {
+            effects.add(new LifecycleEffect.ReadLogEnds(due));
+        }
+        faults.pollReport(nowMs)
+                .ifPresent(
+                        report ->
+                                effects.add(
+                                        calls.register(
+                                                report,
+                                                new PendingControllerCalls.Purpose.FaultReport(),
+                                                nowMs)));
+        for (var directoryId : failedDirectories) {
+            boolean isDue = nowMs >= nextFailureReportMs;
+            if (isDue && reportingDirectories.add(directoryId)) {
+                var report =
+                        new ControllerCommand.ReportFailedDirectory(
+                                template.nodeId(), template.incarnation(), directoryId);
+                var purpose = new PendingControllerCalls.Purpose.DirectoryFailure(directoryId);
+                effects.add(calls.register(report, purpose, nowMs));
+            }
+        }
+        requests.dispatch(calls, nowMs, effects);
+    }
+
+    private boolean isRegistered() {
+        return phase == Phase.REGISTERED || phase == Phase.JOINED;
+    }
+
+    private static String describe(CommandOutcome outcome) {
+        return switch (outcome) {
+            case CommandOutcome.Committed(var result, _) -> "unexpected answer " + result;
+            case CommandOutcome.Rejected(var rejection, _) -> rejection.message();
+            case CommandOutcome.NotController _ -> "no active controller is known yet";
+            case CommandOutcome.Unknown(var reason) ->
+                    "the controller's decision is not known: " + reason;
+        };
+    }
+}

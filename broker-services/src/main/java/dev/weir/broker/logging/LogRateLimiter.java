@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Limits repeated warnings and errors, which would otherwise fill the disk and hide all other
+/// lines. At most [#MAX_EVENTS_PER_KIND] events of each kind pass per minute; a kind is a logger
+/// and a message template. Thread-safe.
+final class LogRateLimiter {
+
+    /// Events of one kind per minute.
+    static final int MAX_EVENTS_PER_KIND = 20;
+
+    private static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
+
+    /// Libraries may create any number of message templates.
+    private static final int MAX_KINDS = 1_000;
+
+    /// The action to take for an event.
+    enum Decision {
+        WRITE,
+        /// Write it, and say that more of its kind are suppressed.
+        WRITE_LAST,
+        SUPPRESS
+    }
+
+    private static final class Window {
+        private long startNs;
+        private int lines;
+    }
+
+    private final LongSupplier nowNs;
+
+    // Guarded by itself.
+    private final Map<String, Window> windows =
+            new LinkedHashMap<>(16, 0.75f, true) {
+                private static final long serialVersionUID = 1L;
+
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<String, Window> eldest) {
+                    return size() > MAX_KINDS;
+                }
+            };
+
+    /// @param nowNs monotonic
+    LogRateLimiter(LongSupplier nowNs) {
+        this.nowNs = nowNs;
+    }
+
+    /// Counts the event and decides about it.
+    Decision decide(ILoggingEvent event) {
+        int line = event.getLevel().isGreaterOrEqual(Level.WARN) ? count(event) : 0;
+        if (line == MAX_EVENTS_PER_KIND) {
+            return Decision.WRITE_LAST;
+        }
+        return line < MAX_EVENTS_PER_KIND ? Decision.WRITE : Decision.SUPPRESS;
+    }
+
+    /// Which one of its kind it is in this minute, from 1 on.
+    private int count(ILoggingEvent event) {
+        synchronized (windows) {
+            var window =
+                    windows.computeIfAbsent(
+                            event.getLoggerName() + ' ' + event.getMessage(), _ -> new Window());
+            long now = nowNs.getAsLong();
+            if (window.lines == 0 || now - window.startNs >= WINDOW_NS) {
+                window.startNs = now;
+                window.lines = 0;
+            }
+            return ++window.lines;
+        }
+    }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.logging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.encoder.EncoderBase;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.LoggingFormat;
+import dev.weir.broker.config.LoggingLevel;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.util.Map;
+
+/// Sets up where log lines go, once, at the start of the process and before anything logs.
+///
+/// Lines go to standard error, one event a line (a stack trace follows on indented lines of its own
+/// in the text form, and is a field in the JSON form).
+///
+/// Logging never blocks: see [AsyncLogAppender]. End the process with [#flushAndHalt] or
+/// `System.exit`, so that queued lines are written.
+public final class Logging {
+
+    /// Libraries that say at INFO what only their authors want to know. A level in the
+    /// configuration goes before these.
+    private static final Map<String, Level> LIBRARY_LEVELS =
+            Map.of(
+                    "org.apache.ratis",
+                    Level.WARN,
+                    "org.apache.ratis.grpc.server.GrpcLogAppender",
+                    Level.ERROR,
+                    "io.netty",
+                    Level.WARN,
+                    "io.grpc",
+                    Level.WARN,
+                    "org.apache.ratis.thirdparty",
+                    Level.ERROR);
+
+    private static volatile @Nullable AsyncLogAppender queue;
+
+    private Logging() {}
+
+    /// Logs as a node's configuration says. Also sends `System.out`, `System.err` and uncaught
+    /// exceptions to the log.
+    public static void start(BrokerConfig config) {
+        start(
+                config.get(BrokerConfigKey.LOGGING_LEVEL),
+                config.get(BrokerConfigKey.LOGGING_LEVELS),
+                config.get(BrokerConfigKey.LOGGING_FORMAT),
+                new FileOutputStream(FileDescriptor.err));
+        captureStandardStreams();
+    }
+
+    static void captureStandardStreams() {
+        System.setOut(toLogger("stdout"));
+        System.setErr(toLogger("stderr"));
+        var logger = LoggerFactory.getLogger(Logging.class);
+        Thread.setDefaultUncaughtExceptionHandler(
+                (thread, e) -> logger.error("Thread {} failed", thread.getName(), e));
+    }
+
+    private static PrintStream toLogger(String name) {
+        return new PrintStream(new LoggerOutputStream(LoggerFactory.getLogger(name)), true, UTF_8);
+    }
+
+    /// Returns the number of events that were dropped because standard error did not accept them.
+    public static long droppedLines() {
+        var current = queue;
+        return current == null ? 0 : current.dropped();
+    }
+
+    /// Returns whether standard error is blocked or rejects writes.
+    public static boolean isOutputFailing() {
+        var current = queue;
+        return current != null && current.isOutputFailing();
+    }
+
+    /// From now on, logs the warnings and errors of Ratis as single INFO lines. Ratis reports each
+    /// call between voters that a shutdown interrupts, with a stack trace. The node logs real
+    /// failures of the quorum itself.
+    public static void beginShutdown() {
+        var current = queue;
+        if (current != null) {
+            current.beginShutdown();
+        }
+    }
+
+    /// Writes the queued lines and ends the process without running shutdown hooks. A stalled
+    /// reader delays this by at most 1 s, and a slow one by at most 5 s.
+    public static void flushAndHalt(int exitCode) {
+        try {
+            if (!flush()) {
+                exitNatively(exitCode);
+            }
+        } finally {
+            Runtime.getRuntime().halt(exitCode);
+        }
+    }
+
+    /// Calls `_exit`. A halt would hang if one of the JVM's own log lines is stuck in the output.
+    @SuppressWarnings("restricted") // every JVM of Weir is started with access to native code
+    private static void exitNatively(int exitCode) {
+        var linker = Linker.nativeLinker();
+        var signature = FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT);
+        var exit = linker.downcallHandle(linker.defaultLookup().findOrThrow("_exit"), signature);
+        try {
+            exit.invokeExact(exitCode);
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot call _exit", e);
+        }
+    }
+
+    /// See [AsyncLogAppender#flush].
+    static boolean flush() {
+        var current = queue;
+        return current == null || current.flush();
+    }
+
+    /// Logs to standard error as text, for looking into a command.
+    public static void start(LoggingLevel level) {
+        start(level, Map.of(), LoggingFormat.TEXT, new FileOutputStream(FileDescriptor.err));
+    }
+
+    /// Logs nothing: what a command has to say it prints itself. Logback is not even loaded.
+    public static void silence() {
+        System.setProperty("slf4j.internal.verbosity", "ERROR");
+        System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+        prepareJul();
+        java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.OFF);
+    }
+
+    static void start(
+            LoggingLevel level,
+            Map<String, LoggingLevel> levels,
+            LoggingFormat format,
+            OutputStream out) {
+        start(level, levels, format, new LogRateLimiter(System::nanoTime), out);
+    }
+
+    static void start(
+            LoggingLevel level,
+            Map<String, LoggingLevel> levels,
+            LoggingFormat format,
+            LogRateLimiter repeats,
+            OutputStream out) {
+        var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        context.reset();
+        var encoder = encoder(format);
+        encoder.setContext(context);
+        encoder.start();
+        if (queue == null) {
+            Runtime.getRuntime().addShutdownHook(new Thread(Logging::flush, "weir-log-flush"));
+        }
+        var appender = new AsyncLogAppender(context, repeats, encoder, out);
+        appender.addFilter(new RatisRaceFilter());
+        queue = appender;
+        var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.addAppender(appender);
+        root.setLevel(toLogback(level));
+        if (level != LoggingLevel.OFF) {
+            LIBRARY_LEVELS.forEach((name, quiet) -> context.getLogger(name).setLevel(quiet));
+        }
+        levels.forEach(
+                (name, configured) -> context.getLogger(name).setLevel(toLogback(configured)));
+        prepareJul();
+        JulToSlf4j.install();
+    }
+
+    /// Before its first use: with a class that configures nothing `java.util.logging` does not read
+    /// its file, which takes 20 ms, and prints nothing by itself.
+    private static void prepareJul() {
+        System.setProperty("java.util.logging.config.class", Object.class.getName());
+    }
+
+    private static EncoderBase<ILoggingEvent> encoder(LoggingFormat format) {
+        return switch (format) {
+            case TEXT -> new TextLineEncoder();
+            case JSON -> new JsonLineEncoder();
+        };
+    }
+
+    private static Level toLogback(LoggingLevel level) {
+        return switch (level) {
+            case OFF -> Level.OFF;
+            case ERROR -> Level.ERROR;
+            case WARN -> Level.WARN;
+            case INFO -> Level.INFO;
+            case DEBUG -> Level.DEBUG;
+            case TRACE -> Level.TRACE;
+        };
+    }
+}

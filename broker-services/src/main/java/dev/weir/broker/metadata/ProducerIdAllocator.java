@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.metadata;
+
+import dev.weir.metadata.controller.ControllerGateway;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/// Hands out producer ids from blocks that the controller gives this process alone, and the next
+/// epochs of ids that this process gave out.
+///
+/// Ids of a block that is not used up when the process ends are lost; there are 2^63.
+///
+/// **Threading:** any thread; receivers run on the caller's or the controller's thread and must
+/// only enqueue or answer.
+public final class ProducerIdAllocator {
+
+    /// Producers whose epoch is remembered; the longest idle is forgotten first.
+    private static final int MAX_TRACKED_PRODUCERS = 100_000;
+
+    private static final int MAX_WAITERS = 10_000;
+
+    /// The timeout doubles with each unanswered request, up to this many times. Every request
+    /// allocates a new block, so a controller that is slower than the timeout would never deliver
+    /// one.
+    private static final int MAX_TIMEOUT_DOUBLINGS = 3;
+
+    private final ControllerGateway gateway;
+    private final int nodeId;
+    private final UUID incarnation;
+    private final Duration timeout;
+    private final ArrayDeque<Consumer<Result>> waiting = new ArrayDeque<>();
+    private final Map<Long, Integer> lastEpochs = new EpochCache();
+    private long next;
+    private long end;
+    private boolean isRequestInFlight;
+    private volatile int timeoutDoublings;
+
+    /// What one caller gets.
+    public sealed interface Result {
+
+        /// An identity that nobody else has.
+        record Allocated(long producerId, int epoch) implements Result {}
+
+        /// The named epoch is not the last one that was given out for the id.
+        record Fenced(int lastEpoch) implements Result {}
+
+        /// The controller gave no block.
+        record Failed(CommandOutcome outcome) implements Result {}
+
+        /// Too many callers wait for a block.
+        record Busy() implements Result {}
+    }
+
+    /// @param incarnation of this process, as registered
+    /// @param timeout how long the first request to the controller may take
+    public ProducerIdAllocator(
+            ControllerGateway gateway, int nodeId, UUID incarnation, Duration timeout) {
+        this.gateway = gateway;
+        this.nodeId = nodeId;
+        this.incarnation = incarnation;
+        this.timeout = timeout;
+    }
+
+    /// A new id, at epoch 0.
+    public void allocate(Consumer<Result> callback) {
+        Result result;
+        boolean shouldRequest = false;
+        synchronized (this) {
+            if (next < end) {
+                result = takeNextId();
+            } else if (waiting.size() >= MAX_WAITERS) {
+                result = new Result.Busy();
+            } else {
+                waiting.add(callback);
+                result = null;
+                shouldRequest = !isRequestInFlight;
+                isRequestInFlight = true;
+            }
+        }
+        if (result != null) {
+            callback.accept(result);
+        } else if (shouldRequest) {
+            requestBlock();
+        }
+    }
+
+    /// The next epoch of an id. A new id at epoch 0 where this process did not give the id out, or
+    /// has forgotten it, or its epochs are used up: only who gave the last epoch may give the next.
+    ///
+    /// @param lastEpoch the epoch that the caller holds
+    public void nextEpoch(long producerId, int lastEpoch, Consumer<Result> callback) {
+        Result result = null;
+        synchronized (this) {
+            var known = lastEpochs.get(producerId);
+            if (known != null && known != lastEpoch) {
+                result = new Result.Fenced(known);
+            } else if (known != null && known < Short.MAX_VALUE) {
+                lastEpochs.put(producerId, known + 1);
+                result = new Result.Allocated(producerId, known + 1);
+            }
+        }
+        if (result == null) {
+            allocate(callback);
+        } else {
+            callback.accept(result);
+        }
+    }
+
+    private void requestBlock() {
+        gateway.submit(
+                        new ControllerCommand.AllocateProducerIds(nodeId, incarnation),
+                        timeout.multipliedBy(1L << timeoutDoublings))
+                .thenAccept(this::onBlock);
+    }
+
+    private void onBlock(CommandOutcome outcome) {
+        var completions = new ArrayList<Runnable>();
+        boolean needsAnotherBlock;
+        synchronized (this) {
+            boolean hasBlock = false;
+            if (outcome
+                    instanceof
+                    CommandOutcome.Committed(CommandResult.ProducerIds(var first, var count), _)) {
+                next = first;
+                end = first + count;
+                hasBlock = true;
+            }
+            timeoutDoublings =
+                    outcome instanceof CommandOutcome.Unknown
+                            ? Math.min(MAX_TIMEOUT_DOUBLINGS, timeoutDoublings + 1)
+                            : 0;
+            while (!waiting.isEmpty() && (!hasBlock || next < end)) {
+                var callback = waiting.remove();
+                var result = hasBlock ? takeNextId() : new Result.Failed(outcome);
+                completions.add(() -> callback.accept(result));
+            }
+            needsAnotherBlock = !waiting.isEmpty();
+            isRequestInFlight = needsAnotherBlock;
+        }
+        if (needsAnotherBlock) {
+            requestBlock();
+        }
+        completions.forEach(Runnable::run);
+    }
+
+    private Result takeNextId() {
+        long id = next++;
+        lastEpochs.put(id, 0);
+        return new Result.Allocated(id, 0);
+    }
+
+    private static final class EpochCache extends LinkedHashMap<Long, Integer> {
+
+        private static final long serialVersionUID = 1L;
+
+        EpochCache() {
+            super(16, 0.75f, true);
+        }
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<Long, Integer> eldest) {
+            return size() > MAX_TRACKED_PRODUCERS;
+        }
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.produce;
+
+import dev.weir.broker.produce.core.BatchRoute;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// The [BatchRoute] of each partition to which one sender has batches on their way.
+///
+/// **Threading:** any thread.
+final class BatchRouteTable {
+
+    private final Map<TopicIdPartition, BatchRoute> byPartition = new HashMap<>();
+
+    /// See [BatchRoute#tryLocal].
+    synchronized boolean tryLocal(TopicIdPartition partition, int epoch) {
+        return byPartition.computeIfAbsent(partition, _ -> new BatchRoute()).tryLocal(epoch);
+    }
+
+    /// See [BatchRoute#onLocalEnded].
+    synchronized boolean onLocalEnded(TopicIdPartition partition) {
+        var route = byPartition.get(partition);
+        if (route == null) {
+            return false;
+        }
+        boolean isReady = route.onLocalEnded();
+        removeIfUnused(partition, route);
+        return isReady;
+    }
+
+    synchronized boolean isLocal(TopicIdPartition partition) {
+        var route = byPartition.get(partition);
+        return route != null && route.isLocal();
+    }
+
+    synchronized void onForwardStarted(TopicIdPartition partition) {
+        byPartition.computeIfAbsent(partition, _ -> new BatchRoute()).onForwardStarted();
+    }
+
+    synchronized void onForwardEnded(TopicIdPartition partition) {
+        var route = byPartition.get(partition);
+        if (route != null) {
+            route.onForwardEnded();
+            removeIfUnused(partition, route);
+        }
+    }
+
+    private void removeIfUnused(TopicIdPartition partition, BatchRoute route) {
+        if (route.isUnused()) {
+            byPartition.remove(partition);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.produce;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.error.TopicErrors;
+import dev.weir.broker.produce.core.ForwardEffect.Failure;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFormat;
+import dev.weir.replica.core.Acks;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
+
+/// What is sent and answered of one forwarded batch.
+///
+/// **Threading:** what changes belongs to the turns of its [ProduceForwarder].
+final class ForwardedRequest {
+
+    final String topic;
+    final int partition;
+    final ByteBuffer batch;
+    final Acks acks;
+    final long deadlineMs;
+    final boolean keepsOffsets;
+    final BatchListener listener;
+    @Nullable ApiError lastRejection;
+
+    /// @param topic its name, for messages
+    /// @param batch whole, from index 0 to the limit
+    ForwardedRequest(
+            String topic,
+            int partition,
+            ByteBuffer batch,
+            ProduceSession.Options options,
+            BatchListener listener) {
+        this.topic = topic;
+        this.partition = partition;
+        this.batch = batch;
+        this.acks = options.acks();
+        this.deadlineMs = options.deadlineMs();
+        this.keepsOffsets = options.keepsOffsets();
+        this.listener = listener;
+    }
+
+    /// Of a batch with a sequence; -1 without one.
+    long producerId() {
+        if (batch.limit() < RecordBatchFormat.HEADER_BYTES) {
+            return -1;
+        }
+        var header = RecordBatch.peek(batch, 0);
+        return header.hasProducerId() ? header.producerId() : -1;
+    }
+
+    PartitionErrors errors() {
+        return new PartitionErrors(topic, partition, OptionalInt.empty());
+    }
+
+    ApiError error(Failure failure) {
+        return switch (failure) {
+            case LEADER_ERROR, NO_LEADER -> {
+                var last = lastRejection;
+                yield last == null ? errors().noLeader() : last;
+            }
+            case DELETED -> TopicErrors.deleted(topic);
+            case STOPPING -> StreamErrors.stopping();
+            case UNKNOWN ->
+                    ApiError.of(
+                            ErrorReason.OUTCOME_UNKNOWN,
+                            "the records were sent to the leader of "
+                                    + topic
+                                    + "-"
+                                    + partition
+                                    + " but its answer did not come; they may or may not be"
+                                    + " stored");
+        };
+    }
+}

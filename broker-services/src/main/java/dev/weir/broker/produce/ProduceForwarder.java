@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.produce;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.produce.core.ForwardEffect;
+import dev.weir.broker.produce.core.ForwardedBatch;
+import dev.weir.broker.produce.core.ForwardingContext;
+import dev.weir.broker.produce.core.ForwardingStateMachine;
+import dev.weir.broker.produce.core.ForwardingStateMachine.RejectionKind;
+import dev.weir.broker.routing.LeaderErrors;
+import dev.weir.broker.routing.UpstreamProduceStream;
+import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.SerialExecutor;
+import dev.weir.replica.ProduceListener;
+import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.function.Supplier;
+
+/// Carries the batches of one sender that this node does not lead: [ForwardingStateMachine]
+/// decides, this has the streams (one a leader), the timers and the bytes. What waits holds its
+/// bytes in the node's budget, and at most the sender's credit is here.
+///
+/// **Threading:** all state is touched in [SerialExecutor] only; whoever brings an event may run
+/// it.
+final class ProduceForwarder implements UpstreamProduceStream.Listener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ProduceForwarder.class);
+
+    private final LeaderLocator locator;
+    private final PartitionRegistry partitions;
+    private final RequestContext caller;
+    private final SerialExecutor executor = new SerialExecutor(Runnable::run);
+    private final BatchRouteTable routes = new BatchRouteTable();
+    private final ForwardingStateMachine<TopicIdPartition, ForwardedRequest> stateMachine =
+            new ForwardingStateMachine<>();
+    private final ArrayDeque<ForwardEffect<TopicIdPartition, ForwardedRequest>> effects =
+            new ArrayDeque<>();
+    private final Map<Integer, UpstreamProduceStream> upstreams = new HashMap<>();
+    private final ForwardingContext<TopicIdPartition> context = new LiveContext();
+
+    ProduceForwarder(LeaderLocator locator, PartitionRegistry partitions, RequestContext caller) {
+        this.locator = locator;
+        this.partitions = partitions;
+        this.caller = caller;
+    }
+
+    private final class LiveContext implements ForwardingContext<TopicIdPartition> {
+
+        @Override
+        public long nowMs() {
+            return locator.nowMs();
+        }
+
+        @Override
+        public Leadership leader(TopicIdPartition partition) {
+            return locator.leaderOf(partition);
+        }
+
+        @Override
+        public boolean isLocal(TopicIdPartition partition) {
+            return routes.isLocal(partition);
+        }
+    }
+
+    /// A batch is to go to the replica here, under a leader epoch that it names.
+    ///
+    /// @return whether it may; otherwise it would pass others and is to be forwarded
+    boolean tryLocal(TopicIdPartition partition, int epoch) {
+        return routes.tryLocal(partition, epoch);
+    }
+
+    /// A batch at the replica here was appended or answered, or is forwarded after all.
+    void onLocalEnded(TopicIdPartition partition) {
+        if (routes.onLocalEnded(partition)) {
+            onReady();
+        }
+    }
+
+    /// Brings a batch to the partition's leader, behind those that were forwarded before.
+    ///
+    /// @param isReturned the replica here did not take it: it goes behind others that came back,
+    ///   and before those that never were there
+    void forward(TopicIdPartition partition, ForwardedRequest request, boolean isReturned) {
+        routes.onForwardStarted(partition);
+        var options =
+                new ForwardedBatch.Options(request.producerId(), request.deadlineMs, isReturned);
+        var batch = new ForwardedBatch<>(partition, request, options, locator.nowMs());
+        execute(() -> stateMachine.onBatch(batch, context));
+    }
+
+    /// The node stops: what waits for a leader is refused.
+    void stop() {
+        execute(() -> stateMachine.onStop(context));
+    }
+
+    /// The sender is gone or has all its answers.
+    void close() {
+        execute(
+                () -> {
+                    upstreams.forEach(
+                            (nodeId, upstream) ->
+                                    upstream.close(!stateMachine.hasInFlight(nodeId)));
+                    upstreams.clear();
+                    return stateMachine.onClose();
+                });
+    }
+
+    @Override
+    public void onReady() {
+        execute(() -> stateMachine.onReady(context));
+    }
+
+    @Override
+    public void onStored(long requestId, ProduceReceipt receipt) {
+        execute(() -> stateMachine.onStored(requestId, receipt, context));
+    }
+
+    @Override
+    public void onRejected(long requestId, ApiError error) {
+        execute(
+                () -> {
+                    var request = stateMachine.inFlightRequest(requestId);
+                    if (request != null) {
+                        request.lastRejection = error;
+                    }
+                    return stateMachine.onRejected(
+                            requestId,
+                            classify(error.reason()),
+                            LeaderErrors.epoch(error),
+                            context);
+                });
+    }
+
+    private static RejectionKind classify(ErrorReason reason) {
+        if (LeaderErrors.isLeadershipError(reason)) {
+            return RejectionKind.NOT_LEADER;
+        }
+        if (LeaderErrors.isSequenceGap(reason)) {
+            return RejectionKind.GAP;
+        }
+        return reason == ErrorReason.OUTCOME_UNKNOWN ? RejectionKind.UNKNOWN : RejectionKind.FINAL;
+    }
+
+    @Override
+    public void onEnded(UpstreamProduceStream upstream, Throwable cause) {
+        execute(
+                () -> {
+                    LOG.debug("forwarding to node {} ended", upstream.nodeId(), cause);
+                    return upstreams.remove(upstream.nodeId(), upstream)
+                            ? stateMachine.onStreamEnded(upstream.nodeId(), context)
+                            : List.of();
+                });
+    }
+
+    private void execute(Supplier<List<ForwardEffect<TopicIdPartition, ForwardedRequest>>> event) {
+        executor.run(
+                () -> {
+                    effects.addAll(event.get());
+                    for (var next = effects.poll(); next != null; next = effects.poll()) {
+                        apply(next);
+                    }
+                });
+    }
+
+    private void apply(ForwardEffect<TopicIdPartition, ForwardedRequest> effect) {
+        switch (effect) {
+            case ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send ->
+                    effects.addAll(
+                            send.leader().nodeId() == locator.nodeId()
+                                    ? sendToLocalReplica(send)
+                                    : sendToNode(send));
+            case ForwardEffect.Stored<TopicIdPartition, ForwardedRequest>(
+                            var batch,
+                            var receipt) -> {
+                ended(batch);
+                batch.request().listener.onStored(receipt);
+            }
+            case ForwardEffect.Rejected<TopicIdPartition, ForwardedRequest>(
+                            var batch,
+                            var failure) -> {
+                ended(batch);
+                batch.request().listener.onRejected(batch.request().error(failure));
+            }
+            case ForwardEffect.Dropped<TopicIdPartition, ForwardedRequest>(var batch) ->
+                    ended(batch);
+            case ForwardEffect.ScheduleTimer<TopicIdPartition, ForwardedRequest>(var timer) ->
+                    locator.schedule(
+                            timer.delayMs(),
+                            () -> execute(() -> stateMachine.onTimer(timer, context)));
+        }
+    }
+
+    private void ended(ForwardedBatch<TopicIdPartition, ForwardedRequest> batch) {
+        routes.onForwardEnded(batch.partition());
+        batch.request().listener.onBytesReleased();
+    }
+
+    /// This node leads by now.
+    private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> sendToLocalReplica(
+            ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
+        var replica = partitions.find(send.batch().partition()).orElse(null);
+        if (replica == null) {
+            return stateMachine.onUnreachable(send, context);
+        }
+        var request = send.batch().request();
+        var next = stateMachine.onSent(send, context);
+        replica.produce(
+                new ProduceParams(
+                        request.batch.duplicate(),
+                        request.acks,
+                        OptionalInt.of(send.leader().epoch()),
+                        request.deadlineMs,
+                        request.keepsOffsets),
+                new LocalProduceListener(send.requestId(), request.errors()));
+        return next;
+    }
+
+    private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> sendToNode(
+            ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
+        var leader = send.leader();
+        var upstream = upstream(leader.nodeId());
+        if (upstream == null) {
+            return stateMachine.onUnreachable(send, context);
+        }
+        var request = send.batch().request();
+        var message =
+                new UpstreamProduceStream.Request(
+                        send.requestId(),
+                        send.batch().partition(),
+                        request.batch.duplicate(),
+                        request.acks,
+                        leader.epoch(),
+                        request.keepsOffsets);
+        return trySend(upstream, message)
+                ? stateMachine.onSent(send, context)
+                : stateMachine.onHeld(send);
+    }
+
+    /// What fails in the middle may have left: it counts as sent, and the end of the stream, or its
+    /// deadline, decides about it.
+    private static boolean trySend(
+            UpstreamProduceStream upstream, UpstreamProduceStream.Request request) {
+        try {
+            return upstream.trySend(request);
+        } catch (RuntimeException e) {
+            LOG.warn("forwarding a batch to node {} failed", upstream.nodeId(), e);
+            return true;
+        }
+    }
+
+    private @Nullable UpstreamProduceStream upstream(int nodeId) {
+        var existing = upstreams.get(nodeId);
+        if (existing != null) {
+            return existing;
+        }
+        try {
+            var opened = locator.open(nodeId, caller, this);
+            opened.ifPresent(upstream -> upstreams.put(nodeId, upstream));
+            return opened.orElse(null);
+        } catch (RuntimeException e) {
+            LOG.warn("no stream to node {} could be opened", nodeId, e);
+            return null;
+        }
+    }
+
+    /// Hears of an attempt at the replica here.
+    private final class LocalProduceListener implements ProduceListener {
+
+        private final long requestId;
+        private final PartitionErrors errors;
+
+        LocalProduceListener(long requestId, PartitionErrors errors) {
+            this.requestId = requestId;
+            this.errors = errors;
+        }
+
+        @Override
+        public void onOutcome(ProduceOutcome outcome) {
+            if (outcome instanceof ProduceOutcome.Accepted(var receipt)) {
+                onStored(requestId, receipt);
+            } else {
+                onRejected(requestId, errors.of(outcome));
+            }
+        }
+    }
+}

@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.replication;
+
+import com.google.protobuf.Any;
+import com.google.rpc.Code;
+import com.google.rpc.ErrorInfo;
+
+import dev.weir.api.internal.v1.ReplicationServiceGrpc;
+import dev.weir.client.net.ConnectionActivity;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/// The streams that other nodes opened to this one, to follow what it leads: at most one for each
+/// node and lane. A new one takes the place of the one before: its process is newer, or has given
+/// that one up.
+///
+/// **Threading:** any thread.
+final class IncomingLinkManager {
+
+    private static final Logger LOG = LoggerFactory.getLogger(IncomingLinkManager.class);
+
+    private final LinkContext context;
+    private final Runnable onCall;
+    private final Map<ReplicationStream.Peer, ReplicationStream> streams =
+            new ConcurrentHashMap<>();
+
+    /// Calls that have not said who they are, too.
+    private final Set<IncomingCall> calls = ConcurrentHashMap.newKeySet();
+
+    /// @param onCall told of every stream that was opened
+    IncomingLinkManager(LinkContext context, Runnable onCall) {
+        this.context = context;
+        this.onCall = onCall;
+    }
+
+    /// To be added to the internal listener.
+    ServerServiceDefinition service() {
+        var descriptor =
+                ServiceDescriptor.newBuilder(ReplicationServiceGrpc.SERVICE_NAME)
+                        .setSchemaDescriptor(
+                                ReplicationServiceGrpc.getServiceDescriptor().getSchemaDescriptor())
+                        .addMethod(ReplicationMethod.METHOD)
+                        .build();
+        return ServerServiceDefinition.builder(descriptor)
+                .addMethod(ReplicationMethod.METHOD, this::startCall)
+                .build();
+    }
+
+    /// The stream of that node and lane; null if there is none now.
+    @Nullable ReplicationStream find(ReplicationStream.Peer peer) {
+        return streams.get(peer);
+    }
+
+    /// Whether there is a stream, of which ticks are due.
+    boolean hasStreams() {
+        return !calls.isEmpty();
+    }
+
+    void tick() {
+        calls.forEach(IncomingCall::tick);
+    }
+
+    /// Ends the streams of which that is true.
+    void closeIf(Predicate<ReplicationStream> condition, String reason) {
+        for (var stream : all()) {
+            if (condition.test(stream)) {
+                stream.end(reason, null);
+            }
+        }
+    }
+
+    void close() {
+        calls.forEach(IncomingCall::rejectOnShutdown);
+        closeIf(_ -> true, "this node stops");
+    }
+
+    private Collection<ReplicationStream> all() {
+        return new ArrayList<>(streams.values());
+    }
+
+    private ServerCall.Listener<ReplicationFrame> startCall(
+            ServerCall<ReplicationFrame, ReplicationFrame> call, Metadata headers) {
+        var connection = ConnectionActivity.of(call.getAttributes());
+        return ServerCalls.<ReplicationFrame, ReplicationFrame>asyncBidiStreamingCall(
+                        out -> open(out, connection))
+                .startCall(call, headers);
+    }
+
+    private StreamObserver<ReplicationFrame> open(
+            StreamObserver<ReplicationFrame> response, ConnectionActivity connection) {
+        var call =
+                new IncomingCall((ServerCallStreamObserver<ReplicationFrame>) response, connection);
+        call.start();
+        return call;
+    }
+
+    /// One call, before and after it has said who it is.
+    private final class IncomingCall
+            implements StreamObserver<ReplicationFrame>, ReplicationStream.Role {
+
+        private final ServerCallStreamObserver<ReplicationFrame> out;
+        private final ConnectionActivity connection;
+        private volatile @Nullable ReplicationStream stream;
+        private int idleTicks;
+
+        IncomingCall(
+                ServerCallStreamObserver<ReplicationFrame> out, ConnectionActivity connection) {
+            this.connection = connection;
+            this.out = out;
+        }
+
+        void start() {
+            out.disableAutoRequest();
+            out.setOnReadyThreshold(ReplicationMethod.READY_BYTES);
+            out.setOnReadyHandler(this::onReady);
+            out.setOnCancelHandler(() -> onPeerGone("the peer is gone", null));
+            calls.add(this);
+            onCall.run();
+            out.request(1);
+        }
+
+        @Override
+        public void onNext(ReplicationFrame frame) {
+            var established = stream;
+            if (established != null) {
+                established.onFrame(frame);
+            } else {
+                handleHello(frame);
+            }
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            onPeerGone("the peer is gone", failure);
+        }
+
+        @Override
+        public void onCompleted() {
+            onPeerGone("the peer ended it", null);
+        }
+
+        @Override
+        public String name() {
+            return "leading";
+        }
+
+        @Override
+        public boolean isFollower() {
+            return false;
+        }
+
+        @Override
+        public ConnectionActivity connection() {
+            return connection;
+        }
+
+        @Override
+        public void onEnd(ReplicationStream ended) {
+            streams.remove(ended.peer(), ended);
+            calls.remove(this);
+        }
+
+        @Override
+        public void close() {
+            fail(Status.UNAVAILABLE.withDescription("the stream was given up").asException());
+        }
+
+        void tick() {
+            var established = stream;
+            if (established != null) {
+                established.tick();
+            } else if (++idleTicks > 2 * ReplicationStream.MAX_IDLE_TICKS) {
+                calls.remove(this);
+                fail(Status.DEADLINE_EXCEEDED.withDescription("no hello").asException());
+            }
+        }
+
+        void rejectOnShutdown() {
+            if (stream == null) {
+                calls.remove(this);
+                fail(Status.UNAVAILABLE.withDescription("the node stops").asException());
+            }
+        }
+
+        private void onReady() {
+            var established = stream;
+            if (established != null) {
+                established.onReady();
+            }
+        }
+
+        private void onPeerGone(String reason, @Nullable Throwable cause) {
+            calls.remove(this);
+            var established = stream;
+            if (established != null) {
+                established.end(reason, cause);
+            } else {
+                close();
+            }
+        }
+
+        private void handleHello(ReplicationFrame frame) {
+            if (!(frame.hello() instanceof ReplicationHandshake.OfFollower hello)
+                    || context.isClosed()) {
+                frame.release();
+                reject("NO_HELLO", "the first message of a stream says who sends it");
+                return;
+            }
+            if (hello.protocolVersion() != ReplicationHandshake.PROTOCOL_VERSION) {
+                reject(
+                        "UNKNOWN_PROTOCOL_VERSION",
+                        "this node speaks version " + ReplicationHandshake.PROTOCOL_VERSION);
+            } else if (!hello.clusterId().equals(context.clusterId())) {
+                reject("FOREIGN_CLUSTER", "this node is of cluster " + context.clusterId());
+            } else if (hello.toNodeId() != context.nodeId() || hello.nodeId() == hello.toNodeId()) {
+                reject("WRONG_NODE", "this is node " + context.nodeId());
+            } else {
+                completeHandshake(hello);
+            }
+        }
+
+        private void completeHandshake(ReplicationHandshake.OfFollower hello) {
+            var peer = new ReplicationStream.Peer(hello.nodeId(), hello.lane());
+            var established = new ReplicationStream(peer, context, out, this);
+            out.onNext(
+                    ReplicationFrame.of(
+                            new ReplicationHandshake.OfLeader(
+                                    context.nodeId(), context.incarnation())));
+            stream = established;
+            var before = streams.put(peer, established);
+            if (before != null) {
+                before.end("its node opened another one", null);
+            }
+            established.onEstablished(hello.incarnation());
+            if (out.isCancelled() || context.isClosed()) {
+                established.end("the peer is gone", null);
+            } else {
+                out.request(1);
+            }
+        }
+
+        private void reject(String reason, String text) {
+            LOG.warn("a replication stream was refused: {}: {}", reason, text);
+            calls.remove(this);
+            fail(
+                    StatusProto.toStatusException(
+                            com.google.rpc.Status.newBuilder()
+                                    .setCode(Code.FAILED_PRECONDITION_VALUE)
+                                    .setMessage(text)
+                                    .addDetails(
+                                            Any.pack(
+                                                    ErrorInfo.newBuilder()
+                                                            .setDomain("weir")
+                                                            .setReason(reason)
+                                                            .build()))
+                                    .build()));
+        }
+
+        private void fail(Exception status) {
+            try {
+                out.onError(status);
+            } catch (IllegalStateException e) {
+                LOG.debug("the call was over already", e);
+            }
+        }
+    }
+}

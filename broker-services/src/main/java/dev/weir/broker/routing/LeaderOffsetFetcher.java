@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.routing;
+
+import dev.weir.api.v1.ListOffsetsRequest;
+import dev.weir.api.v1.ListOffsetsResponse;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+
+/// Asks partitions' leaders which offset is meant, and where their logs begin and end.
+///
+/// @param forwarding ways to other nodes
+/// @param partitions the node's replicas
+public record LeaderOffsetFetcher(ForwardingResources forwarding, PartitionRegistry partitions) {
+
+    /// Asks one leader, here or on another node, until the subject's deadline.
+    ///
+    /// @param onResponse told the answer, once
+    /// @param onRejected told why there is none, instead
+    public void fetch(
+            OffsetQuery query,
+            LeaderCall.Target target,
+            Consumer<ListOffsetsOutcome.Found> onResponse,
+            Consumer<ApiError> onRejected) {
+        var request =
+                ListOffsetsRequest.newBuilder()
+                        .setTopic(TopicRefs.ref(target.partition().topicId()))
+                        .setPartition(target.partition().partition())
+                        .setPosition(StartPositionProtos.toProto(new ReadStart.Lookup(query)));
+        target.errors().requestEpoch().ifPresent(request::setLeaderEpoch);
+        var leaderQuery =
+                new ListOffsetsLeaderQuery(
+                        request.build(),
+                        target.errors(),
+                        response -> onResponse.accept(found(response)),
+                        onRejected);
+        new LeaderCall<>(forwarding, partitions, target, leaderQuery).start();
+    }
+
+    private static ListOffsetsOutcome.Found found(ListOffsetsResponse response) {
+        return new ListOffsetsOutcome.Found(
+                response.getOffset(),
+                response.hasTimestampMs()
+                        ? OptionalLong.of(response.getTimestampMs())
+                        : OptionalLong.empty(),
+                response.getLeaderEpoch(),
+                response.getLogStartOffset(),
+                response.getHighWatermark());
+    }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.routing;
+
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.GetServerInfoResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.security.Principal;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.clock.ClockMonitor;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.StreamObserver;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Asks other nodes about themselves. Once a minute all, for their clocks: for this node's
+/// [ClockMonitor].
+///
+/// **Threading:** any thread; never blocks.
+public final class NodeInfoClient {
+
+    /// How long a node may take.
+    private static final long TIMEOUT_MS = 2_000;
+
+    private static final long INITIAL_DELAY_MS = 5_000;
+    private static final long PERIOD_MS = 60_000;
+
+    private final ForwardingResources forwarding;
+    private final Supplier<ClusterImage> image;
+    private final ClockMonitor clock;
+
+    public NodeInfoClient(
+            ForwardingResources forwarding, Supplier<ClusterImage> image, ClockMonitor clock) {
+        this.forwarding = forwarding;
+        this.image = image;
+        this.clock = clock;
+    }
+
+    /// What a node said.
+    ///
+    /// @param atMs monotonic, of this node: when it said it
+    public record NodeResponse(GetServerInfoResponse info, long atMs) {}
+
+    /// Compares clocks from now on, until the timers are closed.
+    public void start() {
+        var _ = forwarding.timers().schedule(INITIAL_DELAY_MS, this::compareClocks);
+    }
+
+    private void compareClocks() {
+        var _ = forwarding.timers().schedule(PERIOD_MS, this::compareClocks);
+        var _ = query(Principal.ANONYMOUS);
+    }
+
+    /// Asks all others that serve.
+    ///
+    /// @return by node; those that did not answer in time are missing
+    public CompletableFuture<Map<Integer, NodeResponse>> query(Principal principal) {
+        var pending = new TreeMap<Integer, CompletableFuture<Optional<NodeResponse>>>();
+        for (var broker : image.get().brokers().all()) {
+            if (!broker.isFenced() && broker.nodeId() != forwarding.nodeId()) {
+                pending.put(broker.nodeId(), query(broker, principal));
+            }
+        }
+        return CompletableFuture.allOf(pending.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        _ -> {
+                            var responses = new TreeMap<Integer, NodeResponse>();
+                            pending.forEach(
+                                    (nodeId, response) ->
+                                            response.join()
+                                                    .ifPresent(a -> responses.put(nodeId, a)));
+                            return responses;
+                        });
+    }
+
+    private CompletableFuture<Optional<NodeResponse>> query(
+            BrokerState broker, Principal principal) {
+        var sentMs = StreamTimer.nowMs();
+        return query(
+                broker.nodeId(),
+                principal,
+                (node, response) ->
+                        MetadataServiceGrpc.newStub(node)
+                                .getServerInfo(GetServerInfoRequest.getDefaultInstance(), response),
+                (GetServerInfoResponse info) -> {
+                    // It looked at its clock somewhere between the question and now.
+                    long atMs = (sentMs + StreamTimer.nowMs()) / 2;
+                    clock.onPeerTime(broker.nodeId(), info.getTimeMs(), atMs);
+                    return new NodeResponse(info, atMs);
+                });
+    }
+
+    /// Asks one node.
+    ///
+    /// @param mapper what an answer stands for
+    /// @return empty if it does not answer in two seconds
+    public <Q, A> CompletableFuture<Optional<A>> query(
+            int nodeId, Principal principal, RemoteQuery<Q> remoteQuery, Function<Q, A> mapper) {
+        var observer = new ResponseObserver<Q, A>(mapper, new CompletableFuture<>());
+        var channel = forwarding.peers().channelTo(nodeId);
+        if (channel.isEmpty()) {
+            observer.answer.complete(Optional.empty());
+        } else {
+            var node =
+                    ClientInterceptors.intercept(
+                            channel.get(),
+                            ForwardingHeaders.interceptor(principal),
+                            new TimeoutInterceptor());
+            // In a context of its own: the end of the call that this thread serves must not end it.
+            Context.ROOT.run(() -> remoteQuery.send(node, observer));
+        }
+        return observer.answer;
+    }
+
+    private static final class TimeoutInterceptor implements ClientInterceptor {
+
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(
+                MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return next.newCall(
+                    method, options.withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS));
+        }
+    }
+
+    private record ResponseObserver<Q, A>(
+            Function<Q, A> mapper, CompletableFuture<Optional<A>> answer)
+            implements StreamObserver<Q> {
+
+        @Override
+        public void onNext(Q response) {
+            answer.complete(Optional.of(mapper.apply(response)));
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            answer.complete(Optional.empty());
+        }
+
+        @Override
+        public void onCompleted() {
+            // The answer came before.
+        }
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.routing;
+
+import dev.weir.api.v1.StartPosition;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.replica.core.OffsetQuery;
+
+/// Start positions as they are written on the wire.
+public final class StartPositionProtos {
+
+    private StartPositionProtos() {}
+
+    /// @param field named if there is no position
+    /// @throws ApiException `INVALID_REQUEST` if there is none
+    public static ReadStart fromProto(String field, StartPosition position) {
+        return switch (position.getPositionCase()) {
+            case EARLIEST -> new ReadStart.Lookup(new OffsetQuery.Earliest());
+            case LATEST -> new ReadStart.Lookup(new OffsetQuery.Latest());
+            case TIMESTAMP_MS ->
+                    new ReadStart.Lookup(new OffsetQuery.ForTimestamp(position.getTimestampMs()));
+            case OFFSET -> new ReadStart.At(position.getOffset());
+            case POSITION_NOT_SET ->
+                    throw new ApiException(
+                            ApiError.badField(
+                                    field, "must be earliest, latest, offset or timestamp_ms"));
+        };
+    }
+
+    static StartPosition toProto(ReadStart start) {
+        var position = StartPosition.newBuilder();
+        return switch (start) {
+            case ReadStart.At(long offset) -> position.setOffset(offset).build();
+            case ReadStart.Lookup(OffsetQuery.Earliest _) -> position.setEarliest(true).build();
+            case ReadStart.Lookup(OffsetQuery.Latest _) -> position.setLatest(true).build();
+            case ReadStart.Lookup(OffsetQuery.ForTimestamp(long timestampMs)) ->
+                    position.setTimestampMs(timestampMs).build();
+            case ReadStart.Lookup(OffsetQuery.MaxTimestamp query) -> throw invalidStart(query);
+            case ReadStart.Lookup(OffsetQuery.EndOfEpoch query) -> throw invalidStart(query);
+        };
+    }
+
+    /// Asked at the leader only.
+    private static IllegalArgumentException invalidStart(OffsetQuery query) {
+        return new IllegalArgumentException("nobody starts to read at " + query);
+    }
+}

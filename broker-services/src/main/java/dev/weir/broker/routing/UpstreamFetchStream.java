@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.routing;
+
+import dev.weir.api.v1.FetchRequest;
+import dev.weir.api.v1.FetchResponse;
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.Subscribe;
+import dev.weir.api.v1.Unsubscribe;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.net.WritableBytes;
+import dev.weir.broker.security.Principal;
+import dev.weir.client.net.SingleCopyMarshaller;
+import dev.weir.common.TopicIdPartition;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/// One fetch stream to a leader, for one reader's stream. At most one message is here: the next is
+/// asked for when it has been taken.
+///
+/// **Threading:** owned by the turns of the reader's stream, which gets what the network says
+/// through [Listener].
+///
+/// @param <R> a reader of one partition
+public final class UpstreamFetchStream<R>
+        implements ClientResponseObserver<FetchRequest, FetchResponse> {
+
+    /// Credit that the leader is given at a time.
+    private static final long WINDOW_BYTES = 2 * 1024 * 1024;
+
+    private static final MethodDescriptor<FetchRequest, FetchResponse> FETCH =
+            SingleCopyMarshaller.forResponses(
+                    FetchServiceGrpc.getFetchMethod(), FetchResponse.parser());
+
+    /// What the network says, on its thread.
+    public interface Listener<R> {
+
+        void onPush(UpstreamFetchStream<R> upstream, Push push);
+
+        void onEnded(UpstreamFetchStream<R> upstream, Throwable cause);
+
+        /// Memory has been reserved: the leader can be given credit again.
+        void onMemoryAvailable();
+
+        /// Other readers need the memory of the held message.
+        void onRevoked(UpstreamFetchStream<R> upstream);
+    }
+
+    /// What a reader wants.
+    ///
+    /// @param leaderEpoch highest epoch that the reader has seen
+    /// @param maxBytes upper bound of one push
+    public record SubscriptionRequest(
+            TopicIdPartition partition, ReadStart start, OptionalInt leaderEpoch, int maxBytes) {}
+
+    /// What the leader says to one reader.
+    public sealed interface Push {
+
+        /// The reader's number on this stream.
+        int id();
+
+        /// Reading begins at this offset.
+        record Started(int id, long startOffset, ReadBounds bounds) implements Push {}
+
+        /// Whole batches, ascending; the first may begin below the wanted offset.
+        record Batches(int id, ByteBuffer batches, ReadBounds bounds) implements Push {}
+
+        /// Nothing more comes.
+        record Rejected(int id, ApiError error) implements Push {}
+    }
+
+    private final int nodeId;
+    private final Listener<R> listener;
+    private final FetchMemory.Lease memory;
+    private final Map<Integer, R> readers = new HashMap<>();
+    private @Nullable ClientCallStreamObserver<FetchRequest> call;
+    private @Nullable Push held;
+
+    private long grantedBytes;
+    private int lastId;
+    private boolean isEnded;
+
+    private UpstreamFetchStream(int nodeId, Listener<R> listener, FetchMemory fetchMemory) {
+        this.nodeId = nodeId;
+        this.listener = listener;
+        this.memory = fetchMemory.lease(() -> listener.onRevoked(this));
+    }
+
+    /// Opens a stream.
+    ///
+    /// @return nothing if it is not known how to reach the node
+    public static <R> Optional<UpstreamFetchStream<R>> open(
+            ForwardingResources forwarding, int nodeId, Principal principal, Listener<R> listener) {
+        return forwarding
+                .peers()
+                .channelTo(nodeId)
+                .map(
+                        channel -> {
+                            var upstream =
+                                    new UpstreamFetchStream<R>(
+                                            nodeId, listener, forwarding.fetchMemory());
+                            upstream.start(channel, principal);
+                            return upstream;
+                        });
+    }
+
+    private void start(Channel channel, Principal principal) {
+        var intercepted =
+                ClientInterceptors.intercept(channel, ForwardingHeaders.interceptor(principal));
+        // In a context of its own: the end of the call that this thread serves must not end it.
+        Context.ROOT.run(
+                () ->
+                        ClientCalls.asyncBidiStreamingCall(
+                                intercepted.newCall(FETCH, CallOptions.DEFAULT), this));
+    }
+
+    public int nodeId() {
+        return nodeId;
+    }
+
+    public void subscribe(R reader, SubscriptionRequest subscription) {
+        int id = ++lastId;
+        readers.put(id, reader);
+        var partition = subscription.partition;
+        var request =
+                Subscribe.newBuilder()
+                        .setSubscriptionId(id)
+                        .setTopic(TopicRefs.ref(partition.topicId()))
+                        .setPartition(partition.partition())
+                        .setStart(StartPositionProtos.toProto(subscription.start))
+                        .setMaxBytes(subscription.maxBytes);
+        subscription.leaderEpoch.ifPresent(request::setLeaderEpoch);
+        send(FetchRequest.newBuilder().setSubscribe(request).build());
+    }
+
+    public void unsubscribe(R reader) {
+        readers.entrySet()
+                .removeIf(
+                        entry -> {
+                            boolean matches = entry.getValue().equals(reader);
+                            if (matches) {
+                                send(unsubscribe(entry.getKey()));
+                            }
+                            return matches;
+                        });
+    }
+
+    private static FetchRequest unsubscribe(int id) {
+        return FetchRequest.newBuilder()
+                .setUnsubscribe(Unsubscribe.newBuilder().setSubscriptionId(id))
+                .build();
+    }
+
+    /// Lets the leader push, no more than the reader lets this node.
+    public void grant(long readerCreditBytes) {
+        long targetBytes = Math.min(WINDOW_BYTES, readerCreditBytes);
+        if (readers.isEmpty() || grantedBytes > targetBytes / 2 || memory.isWaiting()) {
+            return;
+        }
+        long additionalBytes = targetBytes - grantedBytes;
+        grantedBytes += additionalBytes;
+        send(FetchRequest.newBuilder().setGrantBytes(additionalBytes).build());
+    }
+
+    /// Keeps the message that came until it can be passed on.
+    ///
+    /// @return `false` if there is no memory for it. The caller must then discard it, and the
+    ///   leader gets no more credit until there is
+    public boolean hold(Push push) {
+        held = push;
+        int bytes = push instanceof Push.Batches(_, var batches, _) ? batches.remaining() : 0;
+        grantedBytes -= bytes;
+        if (reader(push) == null || memory.tryAdd(bytes)) {
+            return true;
+        }
+        memory.await(bytes, listener::onMemoryAvailable);
+        return false;
+    }
+
+    private void release() {
+        held = null;
+        memory.release();
+    }
+
+    /// The message that is kept; `null` if there is none.
+    @Nullable
+    public Push held() {
+        return held;
+    }
+
+    /// The kept message is dealt with: the next may come.
+    public void next() {
+        release();
+        var stream = call;
+        if (!isEnded && stream != null) {
+            stream.request(1);
+        }
+    }
+
+    /// The reader that a message is for; `null`: it has left.
+    @Nullable
+    public R reader(Push push) {
+        return readers.get(push.id());
+    }
+
+    /// The leader serves this message's reader no more.
+    public void removeReader(Push push) {
+        readers.remove(push.id());
+    }
+
+    /// The stream is over: the readers that it served.
+    public List<R> takeAll() {
+        isEnded = true;
+        held = null;
+        memory.close();
+        var remaining = List.copyOf(readers.values());
+        readers.clear();
+        return remaining;
+    }
+
+    public void close() {
+        held = null;
+        memory.close();
+        var stream = call;
+        if (!isEnded && stream != null) {
+            isEnded = true;
+            stream.cancel("the reader is done", null);
+        }
+    }
+
+    private void send(FetchRequest request) {
+        var stream = call;
+        if (!isEnded && stream != null) {
+            stream.onNext(request);
+        }
+    }
+
+    @Override
+    public void beforeStart(ClientCallStreamObserver<FetchRequest> stream) {
+        call = stream;
+        stream.disableAutoRequestWithInitial(1);
+    }
+
+    @Override
+    public void onNext(FetchResponse response) {
+        listener.onPush(this, push(response));
+    }
+
+    private static Push push(FetchResponse response) {
+        int id = response.getSubscriptionId();
+        if (response.hasError()) {
+            return new Push.Rejected(id, ApiErrorMapper.toError(response.getError()));
+        }
+        var bounds =
+                new ReadBounds(
+                        response.getHighWatermark(),
+                        response.getLogStartOffset(),
+                        response.getLeaderEpoch());
+        return response.getRecordBatches().isEmpty()
+                ? new Push.Started(id, response.getStartOffset(), bounds)
+                : new Push.Batches(id, WritableBytes.of(response.getRecordBatches()), bounds);
+    }
+
+    @Override
+    public void onError(Throwable cause) {
+        listener.onEnded(this, cause);
+    }
+
+    @Override
+    public void onCompleted() {
+        listener.onEnded(this, new IllegalStateException("the node ended the stream"));
+    }
+}

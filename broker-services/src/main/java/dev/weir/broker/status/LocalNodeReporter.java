@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.status;
+
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.status.core.GroupLag.RecordPosition;
+import dev.weir.broker.status.core.MemberLabel;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.status.core.NodeReport.Directory;
+import dev.weir.broker.status.core.NodeReport.GroupReport;
+import dev.weir.broker.status.core.NodeReport.LedPartition;
+import dev.weir.broker.status.core.NodeReport.ProcessInfo;
+import dev.weir.replica.Partition;
+import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// Builds this node's report. Thread-safe; never blocks, and completes even if a disk hangs.
+///
+/// @param startedMs wall time of the process's start
+/// @param clockWarning as in [ProcessInfo]
+/// @param isGcOverloaded as in [ProcessInfo]
+public record LocalNodeReporter(
+        int nodeId,
+        String version,
+        long startedMs,
+        Supplier<String> clockWarning,
+        BooleanSupplier isGcOverloaded,
+        DiskSpaceReader disks,
+        NodeMonitor monitor,
+        PartitionRegistry partitions,
+        GroupCoordinator groups,
+        TrafficSampler traffic) {
+
+    /// Parts that take longer are omitted. It is below the requesting node's deadline.
+    private static final long TIMEOUT_MS = 1_500;
+
+    /// Logs that nobody has used since the start are left alone: to look at all of them would open
+    /// them all.
+    CompletableFuture<NodeReport> report() {
+        var ledPartitions =
+                partitions.all().stream()
+                        .filter(partition -> !partition.isUnopened() && partition.isLeader())
+                        .map(LocalNodeReporter::describeLedPartition)
+                        .toList();
+        var coordinated = groups.groups();
+        var pending = new ArrayList<CompletableFuture<?>>(ledPartitions);
+        pending.add(coordinated);
+        return allWithinTimeout(pending)
+                .thenCombine(
+                        disks.read(),
+                        (_, directories) -> report(ledPartitions, coordinated, directories));
+    }
+
+    private NodeReport report(
+            List<CompletableFuture<Optional<LedPartition>>> ledPartitions,
+            CompletableFuture<Optional<List<GroupSnapshot>>> coordinated,
+            List<Directory> directories) {
+        var completed = ledPartitions.stream().filter(LocalNodeReporter::hasSucceeded).toList();
+        var snapshots = coordinated.getNow(Optional.empty());
+        return new NodeReport(
+                nodeId,
+                processInfo(directories),
+                monitor.diagnostics(),
+                completed.stream().flatMap(future -> future.join().stream()).toList(),
+                snapshots.orElse(List.of()).stream().map(LocalNodeReporter::group).toList(),
+                completed.size() == ledPartitions.size() && snapshots.isPresent());
+    }
+
+    private static boolean hasSucceeded(CompletableFuture<?> future) {
+        return future.isDone() && !future.isCompletedExceptionally();
+    }
+
+    /// Completes normally when all have completed in any way, or after the timeout.
+    private static CompletableFuture<Boolean> allWithinTimeout(List<CompletableFuture<?>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                .handle((_, _) -> true)
+                .completeOnTimeout(false, TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private static CompletableFuture<Optional<LedPartition>> describeLedPartition(
+            Partition partition) {
+        return partition
+                .usage()
+                .thenApply(
+                        usage -> {
+                            var status = partition.status();
+                            return usage.filter(_ -> status.leading())
+                                    .map(
+                                            used ->
+                                                    new LedPartition(
+                                                            partition.id(),
+                                                            used.sizeBytes(),
+                                                            used.bytesPerSecond(),
+                                                            used.lastWriteMs(),
+                                                            status.logStartOffset(),
+                                                            status.highWatermark()));
+                        });
+    }
+
+    private static GroupReport group(GroupSnapshot group) {
+        var labels = new HashMap<String, String>();
+        for (var member : group.members()) {
+            var state = member.state();
+            labels.put(
+                    state.memberId(),
+                    MemberLabel.of(
+                            state.memberId(),
+                            state.instanceId(),
+                            state.client().id(),
+                            state.client().host()));
+        }
+        return new GroupReport(
+                GroupSummary.of(group),
+                group.offsets(),
+                group.owners(),
+                group.subscribed(),
+                labels,
+                group.idleSinceMs());
+    }
+
+    private ProcessInfo processInfo(List<Directory> directories) {
+        return new ProcessInfo(
+                version,
+                startedMs,
+                clockWarning.get(),
+                isGcOverloaded.getAsBoolean(),
+                directories,
+                traffic.samples());
+    }
+
+    /// Times of records in partitions that this node leads.
+    CompletableFuture<Map<RecordPosition, Long>> timestamps(Collection<RecordPosition> positions) {
+        var timestamps = new ConcurrentHashMap<RecordPosition, Long>();
+        var pending = new ArrayList<CompletableFuture<?>>();
+        for (var position : positions) {
+            partitions
+                    .find(position.partition())
+                    .filter(Partition::isLeader)
+                    .ifPresent(
+                            partition ->
+                                    pending.add(
+                                            partition
+                                                    .contentAt(position.offset())
+                                                    .handle(
+                                                            (content, _) -> {
+                                                                timestamp(content)
+                                                                        .ifPresent(
+                                                                                ms ->
+                                                                                        timestamps
+                                                                                                .put(
+                                                                                                        position,
+                                                                                                        ms));
+                                                                return content;
+                                                            })));
+        }
+        return allWithinTimeout(pending).thenApply(_ -> new HashMap<>(timestamps));
+    }
+
+    private static OptionalLong timestamp(@Nullable OffsetInspection content) {
+        return switch (content) {
+            case OffsetInspection.Stored(_, long timestampMs) when timestampMs > 0 ->
+                    OptionalLong.of(timestampMs);
+            case OffsetInspection.Undecodable(var batch) when batch.maxTimestampMs() > 0 ->
+                    OptionalLong.of(batch.maxTimestampMs());
+            case null, default -> OptionalLong.empty();
+        };
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.status;
+
+import dev.weir.broker.status.core.ClusterStatus;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/// Finds topics among many, and says what they take. Pure.
+public final class TopicSearch {
+
+    private static final long IDLE_MS = TimeUnit.DAYS.toMillis(30);
+
+    private TopicSearch() {}
+
+    /// Which topics.
+    public enum Filter {
+        ALL,
+        UNHEALTHY,
+        NO_CONSUMERS,
+        IDLE
+    }
+
+    /// What they are sorted by.
+    public enum Order {
+        SIZE,
+        NAME,
+        PARTITIONS,
+        WRITTEN,
+        GROUPS,
+        LAST_WRITE;
+
+        private Comparator<Row> comparator() {
+            return switch (this) {
+                case SIZE -> Comparator.comparingLong(row -> row.sizeBytes.orElse(-1));
+                case NAME -> Comparator.comparing(row -> row.name);
+                case PARTITIONS -> Comparator.comparingInt(row -> row.partitions);
+                case WRITTEN -> Comparator.comparingLong(row -> row.bytesPerSecond);
+                case GROUPS -> Comparator.comparingInt(row -> row.groups);
+                case LAST_WRITE -> Comparator.comparingLong(row -> row.lastWriteMs.orElse(0));
+            };
+        }
+    }
+
+    /// @param skip rows to leave out at the beginning
+    public record Query(
+            String nameContains,
+            Filter filter,
+            Order order,
+            boolean ascending,
+            int skip,
+            int limit) {}
+
+    /// A topic.
+    ///
+    /// @param sizeBytes of one copy; empty while nobody has used it since its nodes started
+    /// @param groups that read it
+    public record Row(
+            String name,
+            int partitions,
+            int replicationFactor,
+            int leaderless,
+            int notInSync,
+            OptionalLong sizeBytes,
+            long bytesPerSecond,
+            OptionalLong lastWriteMs,
+            int groups) {}
+
+    /// @param matches rows of all pages
+    /// @param countsByFilter how many topics with such a name there are of each kind
+    /// @param totalTopics all topics of programs
+    public record Result(
+            List<Row> rows,
+            int matches,
+            Map<Filter, Integer> countsByFilter,
+            int totalTopics,
+            int totalPartitions,
+            long totalBytes) {}
+
+    /// @param isVisible whether the caller may know of a topic
+    public static Result run(
+            Query query,
+            ClusterImage image,
+            ClusterStatus clusterStatus,
+            Predicate<String> isVisible) {
+        var substring = SearchText.lowerCase("name_contains", query.nameContains);
+        var found = new ArrayList<Row>();
+        var countsByFilter = new EnumMap<Filter, Integer>(Filter.class);
+        int totalTopics = 0;
+        int partitions = 0;
+        long bytes = 0;
+        for (var topic : image.topics().all()) {
+            if (TopicNameValidator.isInternal(topic.name()) || !isVisible.test(topic.name())) {
+                continue;
+            }
+            var row = row(topic, clusterStatus);
+            totalTopics++;
+            partitions += row.partitions;
+            bytes += row.sizeBytes.orElse(0);
+            if (!topic.name().toLowerCase(Locale.ROOT).contains(substring)) {
+                continue;
+            }
+            for (var filter : Filter.values()) {
+                if (matchesFilter(filter, row, clusterStatus.atMs())) {
+                    countsByFilter.merge(filter, 1, Integer::sum);
+                }
+            }
+            if (matchesFilter(query.filter, row, clusterStatus.atMs())) {
+                found.add(row);
+            }
+        }
+        var order = query.order.comparator();
+        found.sort((query.ascending ? order : order.reversed()).thenComparing(row -> row.name));
+        var page = found.stream().skip(query.skip).limit(query.limit).toList();
+        return new Result(page, found.size(), countsByFilter, totalTopics, partitions, bytes);
+    }
+
+    private static boolean matchesFilter(Filter filter, Row row, long nowMs) {
+        return switch (filter) {
+            case ALL -> true;
+            case UNHEALTHY -> row.notInSync > 0;
+            case NO_CONSUMERS -> row.groups == 0;
+            case IDLE ->
+                    row.lastWriteMs.isPresent() && nowMs - row.lastWriteMs.getAsLong() > IDLE_MS;
+        };
+    }
+
+    private static Row row(TopicImage topic, ClusterStatus clusterStatus) {
+        int leaderless = 0;
+        int notInSync = 0;
+        long sizeBytes = -1;
+        long bytesPerSecond = 0;
+        long lastWriteMs = 0;
+        for (int i = 0; i < topic.partitions().size(); i++) {
+            var state = topic.partitions().get(i);
+            leaderless += state.leader().isEmpty() ? 1 : 0;
+            notInSync +=
+                    state.leader().isEmpty() || state.isr().size() < state.replicas().size()
+                            ? 1
+                            : 0;
+            var led = clusterStatus.partitions().get(new TopicIdPartition(topic.topicId(), i));
+            if (led != null) {
+                sizeBytes = Math.max(0, sizeBytes) + led.sizeBytes();
+                bytesPerSecond += led.bytesPerSecond();
+                lastWriteMs = Math.max(lastWriteMs, led.lastWriteMs().orElse(0));
+            }
+        }
+        return new Row(
+                topic.name(),
+                topic.partitions().size(),
+                topic.partitions().isEmpty() ? 0 : topic.partitions().getFirst().replicas().size(),
+                leaderless,
+                notInSync,
+                sizeBytes < 0 ? OptionalLong.empty() : OptionalLong.of(sizeBytes),
+                bytesPerSecond,
+                lastWriteMs == 0 ? OptionalLong.empty() : OptionalLong.of(lastWriteMs),
+                clusterStatus.groupsByTopic().getOrDefault(topic.topicId(), List.of()).size());
+    }
+}

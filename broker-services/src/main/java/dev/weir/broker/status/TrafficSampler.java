@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.status;
+
+import dev.weir.broker.status.core.NodeReport.TrafficSample;
+import dev.weir.mailbox.StreamTimer;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/// What this node's clients wrote and read in the last hour, a sample every half minute.
+///
+/// **Threading:** any thread.
+public final class TrafficSampler {
+
+    private static final long SAMPLE_INTERVAL_MS = 30_000;
+    private static final int MAX_SAMPLES = 120;
+
+    private final LongSupplier writtenBytes;
+    private final LongSupplier readBytes;
+    private final StreamTimer timers;
+    private final ArrayDeque<TrafficSample> samples = new ArrayDeque<>();
+    private long lastWritten;
+    private long lastRead;
+
+    /// @param writtenBytes all that clients have sent; only rises
+    /// @param readBytes all that they were given; only rises
+    public TrafficSampler(LongSupplier writtenBytes, LongSupplier readBytes, StreamTimer timers) {
+        this.writtenBytes = writtenBytes;
+        this.readBytes = readBytes;
+        this.timers = timers;
+    }
+
+    /// Takes samples from now on, until the timers are closed.
+    public void start() {
+        var _ = timers.schedule(SAMPLE_INTERVAL_MS, this::sample);
+    }
+
+    private void sample() {
+        var _ = timers.schedule(SAMPLE_INTERVAL_MS, this::sample);
+        long written = writtenBytes.getAsLong();
+        long read = readBytes.getAsLong();
+        synchronized (samples) {
+            if (samples.size() == MAX_SAMPLES) {
+                samples.remove();
+            }
+            samples.add(
+                    new TrafficSample(
+                            System.currentTimeMillis(),
+                            (written - lastWritten) * 1_000 / SAMPLE_INTERVAL_MS,
+                            (read - lastRead) * 1_000 / SAMPLE_INTERVAL_MS));
+            lastWritten = written;
+            lastRead = read;
+        }
+    }
+
+    /// The oldest first.
+    List<TrafficSample> samples() {
+        synchronized (samples) {
+            return List.copyOf(samples);
+        }
+    }
+}

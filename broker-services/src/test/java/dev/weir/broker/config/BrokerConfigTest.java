@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.assertj.core.api.AbstractStringAssert;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+class BrokerConfigTest {
+
+    private static final String MINIMAL =
+            """
+            # one node
+            cluster.id = 0a0b0c0d-1111-2222-3333-444444444444
+            node.id=1
+            data.dir=data
+            quorum.voters=1@127.0.0.1:9401
+            """;
+
+    @TempDir Path directory;
+    private Path file;
+
+    @BeforeEach
+    void resolveConfigFile() {
+        file = directory.resolve("node.properties");
+    }
+
+    @Test
+    void readsRequiredKeysAndAppliesDefaults() throws IOException {
+        Files.writeString(file, MINIMAL);
+
+        var config = BrokerConfig.load(file);
+
+        assertThat(config.clusterId()).hasToString("0a0b0c0d-1111-2222-3333-444444444444");
+        assertThat(config.nodeId()).isEqualTo(1);
+        assertThat(config.dataDir()).isEqualTo(directory.resolve("data"));
+        assertThat(config.metadataDir()).isEqualTo(directory.resolve("data/metadata"));
+        assertThat(config.listenAddress()).isEqualTo(new HostPort("127.0.0.1", 9400));
+        assertThat(config.advertisedAddress()).isEqualTo(config.listenAddress());
+        assertThat(config.quorumVoters())
+                .containsExactly(new VoterConfig(1, new HostPort("127.0.0.1", 9401), null));
+        assertThat(config.metricsAddress()).isNull();
+        assertThat(config.get(BrokerConfigKey.LOGGING_LEVEL)).isEqualTo(LoggingLevel.INFO);
+    }
+
+    @Test
+    void everyDefaultValueParses() {
+        for (var key : BrokerConfigKey.all()) {
+            var text = key.defaultText();
+            if (text != null) {
+                assertThat((Object) key.type().parser().apply(text)).as(key.name()).isNotNull();
+            }
+        }
+    }
+
+    @Test
+    void rejectsUnknownKeyAndSuggestsNearest() {
+        assertRejected(MINIMAL + "listen.adress=127.0.0.1:1\n")
+                .isEqualTo(file + ":6: unknown key 'listen.adress': did you mean listen.address?");
+    }
+
+    @Test
+    void rejectsMissingKeyAndShowsLineToAdd() {
+        assertRejected(MINIMAL.replace("node.id=1", ""))
+                .isEqualTo(file + ": node.id is missing: add a line 'node.id=...' (1..2147483647)");
+    }
+
+    @Test
+    void rejectsInvalidValueAndShowsRange() {
+        assertRejected(MINIMAL.replace("node.id=1", "node.id=0"))
+                .isEqualTo(
+                        file
+                                + ":3: node.id='0': it is not in 1..2147483647; it takes"
+                                + " 1..2147483647");
+    }
+
+    @Test
+    void rejectsDuplicateKey() {
+        assertRejected(MINIMAL + "node.id=2\n")
+                .contains(":6: 'node.id' is set twice, first in line 3");
+    }
+
+    @Test
+    void rejectsLineWithoutEqualsSign() {
+        assertRejected(MINIMAL + "nonsense\n").contains(":6: not a line of the form key=value");
+    }
+
+    /// As a directory, each of them would be one of exactly this name.
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '^',
+            value = {
+                "\"/data\" | leave them out",
+                "~/data | write out what they stand for",
+                "$HOME/data | write out what they stand for",
+                "/data # here | put it on a line of its own"
+            })
+    void rejectsShellSyntaxInValues(String value, String remedy) {
+        assertRejected(MINIMAL.replaceAll("data.dir=.*", "") + "data.dir=" + value + "\n")
+                .contains("'data.dir'")
+                .endsWith(remedy);
+    }
+
+    @Test
+    void skipsByteOrderMark() throws IOException {
+        Files.writeString(file, "\uFEFF" + MINIMAL.strip());
+
+        assertThat(BrokerConfig.load(file).nodeId()).isEqualTo(1);
+    }
+
+    @Test
+    void escapesControlCharactersInErrorMessage() {
+        assertRejected(MINIMAL + "evil\u001b[31m=1\n")
+                .contains("evil\\u001b[31m")
+                .doesNotContain("\u001b");
+    }
+
+    @Test
+    void rejectsInvalidUtf8() throws IOException {
+        Files.write(file, new byte[] {(byte) 0xff, (byte) 0xfe, 'a', '=', '1'});
+
+        assertThatThrownBy(() -> BrokerConfig.load(file))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("not UTF-8");
+    }
+
+    @Test
+    void rejectsMissingFile() {
+        assertThatThrownBy(() -> BrokerConfig.load(file))
+                .isInstanceOf(ConfigException.class)
+                .hasMessage(file + ": there is no such file: name another");
+    }
+
+    @Test
+    void rejectsNonLoopbackListenerUnlessAllowed() throws IOException {
+        var open = MINIMAL + "listen.address=0.0.0.0:9400\nadvertised.address=a:9400\n";
+
+        assertRejected(open).contains("listen.address=0.0.0.0:9400", "insecure.listeners=true");
+
+        Files.writeString(file, open + "insecure.listeners=true\n");
+        assertThat(BrokerConfig.load(file).insecureListeners())
+                .containsExactly("listen.address=0.0.0.0:9400");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "listen.address, 0.0.0.0, advertised.address",
+        "listen.address, [::], advertised.address",
+        "internal.listen.address, 0.0.0.0, internal.advertised.address",
+        "quorum.listen.address, 0.0.0.0, quorum.advertised.address",
+        "advertised.address, 0.0.0.0, advertised.address"
+    })
+    void rejectsWildcardAdvertisedAddress(String key, String host, String missing)
+            throws IOException {
+        var everywhere = MINIMAL + "insecure.listeners=true\n" + key + "=" + host + ":9400\n";
+
+        assertRejected(everywhere).contains(host + ":9400", "set " + missing + "=HOST:9400");
+
+        if (!key.equals(missing)) {
+            Files.writeString(file, everywhere + missing + "=weir_1:9400\n");
+            assertThat(BrokerConfig.load(file).insecureListeners()).hasSize(1);
+        }
+    }
+
+    @Test
+    void rejectsNonLoopbackInternalListenerUnlessAllowed() throws IOException {
+        var open =
+                MINIMAL
+                        + "internal.listen.address=0.0.0.0:9402\n"
+                        + "internal.advertised.address=a:9402\n";
+
+        assertRejected(open)
+                .contains("internal.listen.address=0.0.0.0:9402", "insecure.listeners=true");
+
+        Files.writeString(file, open + "insecure.listeners=true\n");
+        assertThat(BrokerConfig.load(file).insecureListeners())
+                .containsExactly("internal.listen.address=0.0.0.0:9402");
+    }
+
+    @Test
+    void internalAdvertisedAddressDefaultsToListenAddress() throws IOException {
+        Files.writeString(file, MINIMAL);
+        assertThat(BrokerConfig.load(file).internalAdvertisedAddress())
+                .isEqualTo(HostPort.parse("127.0.0.1:9402"));
+
+        Files.writeString(file, MINIMAL + "internal.advertised.address=one.example:19402\n");
+        assertThat(BrokerConfig.load(file).internalAdvertisedAddress())
+                .isEqualTo(HostPort.parse("one.example:19402"));
+    }
+
+    @Test
+    void rejectsSoleVoterThatIsAnotherNode() {
+        assertRejected(MINIMAL.replace("1@127", "2@127")).contains("node.id=1", "2@127.0.0.1:9401");
+    }
+
+    @Test
+    void readsVotersWithDirectoryIds() throws IOException {
+        var first = "1@127.0.0.1:9401:6f1c8a52-0f4c-4bb5-9d51-0123456789ab";
+        var second = "2@[::1]:9401:6f1c8a52-0f4c-4bb5-9d51-0123456789ac";
+        Files.writeString(file, MINIMAL.replace("1@127.0.0.1:9401", first + ", " + second));
+
+        assertThat(BrokerConfig.load(file).quorumVoters())
+                .map(VoterConfig::toString)
+                .containsExactly(first, second);
+    }
+
+    @Test
+    void requiresDirectoryIdsForMultipleVoters() {
+        assertRejected(MINIMAL.replace("1@127.0.0.1:9401", "1@127.0.0.1:9401,2@127.0.0.1:9402"))
+                .contains("1@127.0.0.1:9401 has no directory id", "weir format");
+    }
+
+    @Test
+    void rejectsSessionTimeoutNotAboveHeartbeatInterval() {
+        assertRejected(MINIMAL + "broker.session.timeout.ms=300\n")
+                .contains("broker.session.timeout.ms=300 must be above");
+    }
+
+    @Test
+    void rejectsMalformedAddress() {
+        for (var bad :
+                new String[] {
+                    "localhost", "localhost:0", "localhost:65536", "::1:9400", "a b:1", ":1"
+                }) {
+            assertRejected(MINIMAL + "listen.address=" + bad + "\n")
+                    .contains("listen.address='" + bad + "'");
+        }
+    }
+
+    @Test
+    void parsesBracketedIpv6Address() {
+        var address = HostPort.parse("[::1]:9400");
+
+        assertThat(address).isEqualTo(new HostPort("::1", 9400)).hasToString("[::1]:9400");
+        assertThat(address.isLoopback()).isTrue();
+        assertThat(HostPort.parse("127.example.org:1").isLoopback()).isFalse();
+    }
+
+    @Test
+    void readsAndValidatesTopicDefaults() throws IOException {
+        Files.writeString(file, MINIMAL + "segment.bytes=1048576\n");
+
+        assertThat(BrokerConfig.load(file).dynamicDefaults())
+                .isEqualTo(Map.of("segment.bytes", "1048576"));
+
+        assertRejected(MINIMAL + "segment.bytes=lots\n").contains(":6: segment.bytes='lots': ");
+        assertRejected(MINIMAL + "segmnt.bytes=1\n").contains("did you mean segment.bytes?");
+    }
+
+    @Test
+    void readsPerLoggerLevels() {
+        var config =
+                BrokerConfig.of(
+                        Map.of(
+                                "cluster.id", "0a0b0c0d-1111-2222-3333-444444444444",
+                                "node.id", "1",
+                                "data.dir", "d",
+                                "quorum.voters", "1@127.0.0.1:1",
+                                "logging.levels", "dev.weir=debug, org.apache.ratis=off"));
+
+        assertThat(config.get(BrokerConfigKey.LOGGING_LEVELS))
+                .isEqualTo(
+                        Map.of(
+                                "dev.weir",
+                                LoggingLevel.DEBUG,
+                                "org.apache.ratis",
+                                LoggingLevel.OFF));
+    }
+
+    @Test
+    void documentationMatchesKeyDefinitions() throws IOException {
+        var page = Path.of("..", "docs", "configuration.md");
+        if (Boolean.getBoolean("weir.docs.write")) {
+            Files.writeString(page, ConfigurationDocGenerator.text());
+        }
+
+        assertThat(Files.readString(page))
+                .as("run the test with -Dweir.docs.write=true to write the page anew")
+                .isEqualTo(ConfigurationDocGenerator.text());
+    }
+
+    private AbstractStringAssert<?> assertRejected(String content) {
+        try {
+            Files.writeString(file, content);
+            BrokerConfig.load(file);
+        } catch (ConfigException e) {
+            return assertThat(e.getMessage());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        throw new AssertionError("accepted: " + content);
+    }
+}

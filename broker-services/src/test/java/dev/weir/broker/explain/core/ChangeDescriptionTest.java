@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.explain.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.MetadataHistoryEntry;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataBatch;
+import dev.weir.metadata.record.MetadataChangeAuthor;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.TopicDeleted;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/// Past changes as sentences.
+class ChangeDescriptionTest {
+
+    private static final MetadataChangeAuthor ADMIN =
+            new MetadataChangeAuthor("admin", "10.0.9.14", "grpc");
+
+    private final ClusterImage before = new PartitionScenario().facts().image();
+
+    private ChangeDescription describe(
+            Optional<MetadataChangeAuthor> author, MetadataRecord... records) {
+        var batch = new MetadataBatch(1, 1, List.of(records), author);
+        return ChangeDescription.of(
+                        new MetadataHistoryEntry(
+                                8, 1_000, batch, before, before.with(List.of(records))))
+                .orElseThrow();
+    }
+
+    @Test
+    void describesTopicDeletionWithAuthorAndSize() {
+        var description = describe(Optional.of(ADMIN), new TopicDeleted(PartitionScenario.TOPIC));
+
+        assertThat(description.text()).isEqualTo("admin deleted t");
+        assertThat(description.detail()).isEqualTo("It had 1 partition, 3 replicas.");
+        assertThat(description.topics()).containsExactly("t");
+    }
+
+    @Test
+    void identifiesAnonymousAuthorByAddress() {
+        var anonymous = new MetadataChangeAuthor("anonymous", "10.0.9.14", "console");
+
+        assertThat(
+                        describe(Optional.of(anonymous), new TopicDeleted(PartitionScenario.TOPIC))
+                                .text())
+                .isEqualTo("Somebody at 10.0.9.14 deleted t");
+    }
+
+    @Test
+    void configChangeIncludesPreviousValue() {
+        var scope = new ConfigScope.Topic(PartitionScenario.TOPIC);
+        var first = new ConfigSet(scope, "retention.ms", "604800000");
+        var image = before.with(List.of(first));
+        var second = new ConfigSet(scope, "retention.ms", "1209600000");
+        var change =
+                new MetadataHistoryEntry(
+                        9,
+                        1_000,
+                        new MetadataBatch(1, 1, List.of(second), Optional.of(ADMIN)),
+                        image,
+                        image.with(List.of(second)));
+
+        assertThat(ChangeDescription.of(change).orElseThrow().text())
+                .isEqualTo("admin set retention.ms of t to 14 days, not 7 days");
+    }
+
+    @Test
+    void describesIsrShrinkWithoutAuthor() {
+        var description =
+                describe(
+                        Optional.empty(),
+                        new PartitionChanged(
+                                PartitionScenario.TOPIC,
+                                0,
+                                OptionalInt.of(1),
+                                3,
+                                8,
+                                List.of(1, 2),
+                                List.of(),
+                                List.of(),
+                                false,
+                                0));
+
+        assertThat(description.text()).isEqualTo("Node 3 left the ISR of t-0");
+        assertThat(description.nodes()).containsExactly(3);
+    }
+}

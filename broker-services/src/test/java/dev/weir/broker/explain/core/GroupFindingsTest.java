@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.explain.core;
+
+import static dev.weir.broker.group.core.GroupFixture.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.explain.core.Finding.Measure;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupFixture;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.ConfigResolver.Source;
+import dev.weir.replica.core.LogBounds;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Findings about groups that a real coordinator has.
+class GroupFindingsTest {
+
+    private static final EffectiveSetting RETENTION =
+            new EffectiveSetting("offsets.retention.ms", "1000000", Source.FILE);
+
+    private final GroupFixture groups = new GroupFixture();
+    private final Map<TopicIdPartition, LogBounds> bounds = new HashMap<>();
+
+    @BeforeEach
+    void createTopic() {
+        groups.createTopic("t", 2);
+        setBounds("t", 0, 0, 0);
+        setBounds("t", 1, 0, 0);
+    }
+
+    private void setBounds(String topic, int number, long logStart, long highWatermark) {
+        bounds.put(partition(topic, number), new LogBounds(logStart, highWatermark));
+    }
+
+    private List<Finding> findings() {
+        return GroupFindings.of(
+                new GroupFacts(groups.snapshot(), groups.image, bounds, RETENTION, groups.time()));
+    }
+
+    private List<FindingCode> codes() {
+        return findings().stream().map(Finding::code).toList();
+    }
+
+    private Finding onlyFinding() {
+        assertThat(findings()).hasSize(1);
+        return findings().getFirst();
+    }
+
+    private void commit(long stream, int number, long offset) {
+        groups.commit(stream, groups.assignment(stream).epoch(), partition("t", number), offset);
+    }
+
+    @Test
+    void groupWithoutLagIsHealthy() {
+        long member = groups.join("t");
+        setBounds("t", 0, 0, 7);
+        commit(member, 0, 7);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
+        assertThat(onlyFinding().cause()).startsWith("1 member has 2 partitions");
+    }
+
+    @Test
+    void unknownGroupNamesOffsetsRetention() {
+        var finding = GroupFindings.unknown("gone", RETENTION).getFirst();
+
+        assertThat(finding.code()).isEqualTo(FindingCode.GROUP_UNKNOWN);
+        assertThat(finding.cause()).contains("\"gone\"", "offsets.retention.ms=1000000 (file)");
+        assertThat(finding.settings()).containsExactly(RETENTION);
+    }
+
+    @Test
+    void unresponsiveCoordinatorPointsToOffsetsPartition() {
+        var finding =
+                GroupFindings.coordinatorUnresponsive("__consumer_offsets", 7, "it does not answer")
+                        .getFirst();
+
+        assertThat(finding.code()).isEqualTo(FindingCode.GROUP_COORDINATOR_UNRESPONSIVE);
+        assertThat(finding.command()).isEqualTo("weir explain partition __consumer_offsets 7");
+    }
+
+    @Test
+    void emptyGroupReportsTimeUntilOffsetsExpire() {
+        long member = groups.join("t");
+        commit(member, 0, 0);
+        groups.handle(new GroupEvent.Left(member));
+        groups.nowMs += 400_000;
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_EMPTY);
+        assertThat(onlyFinding().cause()).contains("6 min ago", "forgotten in 10 min", "(file)");
+        assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 600_000L);
+    }
+
+    @Test
+    void disconnectedMemberReportsTimeUntilRemoval() {
+        long member = groups.joinStatic("till-3", "t");
+        groups.handle(new GroupEvent.Disconnected(member));
+        groups.nowMs += 4_000;
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_MEMBERS_DISCONNECTED);
+        assertThat(onlyFinding().cause()).contains("till-3", "2 partitions wait for 6.0 s");
+        assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 6_000L);
+    }
+
+    @Test
+    void pendingRevocationNamesPartitionAndMember() {
+        groups.join("t");
+        groups.join("t");
+        groups.nowMs += 1_000;
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_REVOKING);
+        assertThat(onlyFinding().cause())
+                .startsWith("t-1 is on the way to other members")
+                .contains("until member test (m1) says", "within 4.0 s is removed");
+        assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 4_000L);
+    }
+
+    @Test
+    void reportsSubscribedTopicThatDoesNotExist() {
+        groups.join("t", "later");
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_TOPICS_MISSING);
+        assertThat(onlyFinding().cause())
+                .contains("no topic matches \"later\"", "test (m1) subscribes");
+    }
+
+    @Test
+    void reportsStandbyMembers() {
+        for (int i = 0; i < 3; i++) {
+            groups.join("t");
+            groups.acknowledgeUntilStable();
+        }
+
+        assertThat(codes())
+                .containsExactly(FindingCode.GROUP_HEALTHY, FindingCode.GROUP_MEMBERS_STANDBY);
+        assertThat(findings().getLast().cause()).contains("3 members share 2 partitions");
+    }
+
+    @Test
+    void partitionWithUnknownBoundsPointsToExplainPartition() {
+        groups.join("t");
+        bounds.remove(partition("t", 1));
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_UNAVAILABLE);
+        assertThat(onlyFinding().command()).isEqualTo("weir explain partition t 1");
+    }
+
+    @Test
+    void countsRecordsDeletedBeforeBeingRead() {
+        long member = groups.join("t");
+        commit(member, 1, 40);
+        setBounds("t", 1, 100, 100);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_RECORDS_REMOVED);
+        assertThat(onlyFinding().measures()).containsEntry(Measure.RECORDS, 60L);
+        assertThat(onlyFinding().command()).isEqualTo("weir explain record t 1 40");
+    }
+
+    @Test
+    void reportsLagWithoutConsumerSeparately() {
+        long member = groups.join("t");
+        commit(member, 0, 0);
+        groups.handle(new GroupEvent.Left(member));
+        setBounds("t", 0, 0, 12);
+
+        assertThat(codes())
+                .containsExactly(FindingCode.GROUP_EMPTY, FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
+        assertThat(findings().getLast().cause()).contains("12 records are unread in t-0 (12)");
+    }
+
+    @Test
+    void reportsLagInUnsubscribedTopic() {
+        long member = groups.join("t");
+        commit(member, 0, 0);
+        groups.handle(new GroupEvent.Left(member));
+        groups.createTopic("u", 1);
+        setBounds("u", 0, 0, 0);
+        groups.join("u");
+        setBounds("t", 0, 0, 12);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
+        assertThat(onlyFinding().advice()).startsWith("no member subscribes");
+    }
+
+    @Test
+    void distinguishesLaggingFromStalledConsumers() {
+        long member = groups.join("t");
+        commit(member, 0, 10);
+        commit(member, 1, 10);
+        setBounds("t", 0, 0, 15);
+        setBounds("t", 1, 0, 40);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_LAG);
+        assertThat(onlyFinding().cause())
+                .startsWith("35 records are unread in t-1 (30) and t-0 (5)");
+        assertThat(onlyFinding().measures()).containsEntry(Measure.RECORDS, 35L);
+        assertThat(onlyFinding().advice()).contains("more members");
+
+        groups.nowMs += 20 * 60_000;
+
+        assertThat(onlyFinding().cause()).endsWith("the last commit there is up to 20 min old");
+        assertThat(onlyFinding().command()).isEqualTo("weir group describe g");
+    }
+
+    @Test
+    void quotesNamesForTheShell() {
+        assertThat(FindingText.shellQuote("billing-2")).isEqualTo("billing-2");
+        assertThat(FindingText.shellQuote("a; rm 'b'")).isEqualTo("'a; rm '\\''b'\\'''");
+    }
+
+    @Test
+    void partitionWithoutCommitCausesNoLagFinding() {
+        groups.join("t");
+        setBounds("t", 0, 0, 800);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
+        assertThat(onlyFinding().cause())
+                .endsWith("the lag is unknown in 2 partitions without a committed offset");
+    }
+}

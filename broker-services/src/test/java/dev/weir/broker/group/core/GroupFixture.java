@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.metadata.record.TopicDeleted;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.LongFunction;
+
+/// A shard of groups on a log in memory, whose records are committed at once or when told.
+public final class GroupFixture {
+
+    static final GroupSettings SETTINGS = new GroupSettings(10_000, 500, 100, 1_000_000);
+    public static final String GROUP = "g";
+
+    final List<GroupRecord> log = new ArrayList<>();
+    final List<GroupEffect> effects = new ArrayList<>();
+    public ClusterImage image = ClusterImage.EMPTY;
+    GroupCoordinatorShard shard = new GroupCoordinatorShard(SETTINGS);
+    boolean isLogSlow;
+
+    /// The next members join through a `Consume` call that this process serves; empty: they join by
+    /// themselves.
+    Optional<UUID> incarnation = Optional.empty();
+
+    public long nowMs = 1_000;
+    private long lastCallId;
+    private int lastMemberId;
+    private int pendingAppends;
+
+    public GroupTime time() {
+        return new GroupTime(nowMs, 1_700_000_000_000L + nowMs);
+    }
+
+    /// A topic whose id is made of its name.
+    public void createTopic(String name, int partitions) {
+        createTopic(topicId(name), name, partitions);
+    }
+
+    void createTopic(UUID id, String name, int partitions) {
+        var records = new ArrayList<MetadataRecord>();
+        records.add(new TopicCreated(id, name));
+        for (int partition = 0; partition < partitions; partition++) {
+            records.add(new PartitionCreated(id, partition, onNode(1)));
+        }
+        image = image.with(records);
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
+    /// Sets a configuration key of the group.
+    void configure(String key, int value) {
+        image =
+                image.with(
+                        List.of(
+                                new ConfigSet(
+                                        new ConfigScope.Group(GROUP),
+                                        key,
+                                        Integer.toString(value))));
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
+    /// A node registers.
+    void addNode(int nodeId, UUID incarnation) {
+        var registration =
+                new BrokerRegistration(
+                        nodeId,
+                        incarnation,
+                        1,
+                        new Endpoint("127.0.0.1", 1),
+                        new Endpoint("127.0.0.1", 2),
+                        Optional.empty(),
+                        List.of(new UUID(0, nodeId)),
+                        1,
+                        1);
+        image =
+                image.with(
+                        List.of(new BrokerRegistered(registration), new BrokerUnfenced(nodeId, 1)));
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
+    /// A node is gone.
+    void fenceNode(int nodeId) {
+        image = image.with(List.of(new BrokerFenced(nodeId, 1)));
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
+    void addPartition(String topic, int number) {
+        image = image.with(List.of(new PartitionCreated(topicId(topic), number, onNode(1))));
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
+    public void deleteTopic(String name) {
+        image = image.with(List.of(new TopicDeleted(topicId(name))));
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
+    private static PartitionState onNode(int node) {
+        return new PartitionState(
+                List.of(node),
+                List.of(new UUID(0, node)),
+                List.of(node),
+                List.of(),
+                List.of(),
+                OptionalInt.of(node),
+                0,
+                0,
+                false,
+                DeletionBoundary.NONE);
+    }
+
+    static UUID topicId(String name) {
+        return new UUID(7, name.hashCode());
+    }
+
+    public static TopicIdPartition partition(String topic, int number) {
+        return new TopicIdPartition(topicId(topic), number);
+    }
+
+    /// A new member.
+    ///
+    /// @return its stream
+    public long join(String... topics) {
+        return join("", "", List.of(topics));
+    }
+
+    long joinMatching(String pattern) {
+        return join("", "", List.of(), pattern);
+    }
+
+    /// A member that comes back.
+    long rejoin(String memberId, String... topics) {
+        return join(memberId, "", List.of(topics));
+    }
+
+    /// A static member.
+    public long joinStatic(String instanceId, String... topics) {
+        return join("", instanceId, List.of(topics));
+    }
+
+    private long join(String memberId, String instanceId, List<String> topics) {
+        return join(memberId, instanceId, topics, "");
+    }
+
+    private long join(String memberId, String instanceId, List<String> topics, String pattern) {
+        long stream = ++lastCallId;
+        handle(
+                new GroupEvent.Joined(
+                        stream,
+                        memberId,
+                        "m" + (++lastMemberId),
+                        instanceId,
+                        MemberClientInfo.withStream("test", incarnation),
+                        new GroupSubscription(
+                                new TreeSet<>(topics), pattern, AssignmentStrategy.STICKY, ""),
+                        5_000));
+        return stream;
+    }
+
+    /// A member without a stream asks.
+    ///
+    /// @param owned what it says that it reads; `null` if that has not changed
+    /// @return the answer, or `null` while there is none
+    GroupEffect heartbeat(
+            String memberId,
+            long epoch,
+            @Nullable Collection<TopicIdPartition> owned,
+            String topic) {
+        return heartbeat(memberId, "", epoch, owned, topic);
+    }
+
+    GroupEffect heartbeat(
+            String memberId,
+            String instanceId,
+            long epoch,
+            @Nullable Collection<TopicIdPartition> owned,
+            String topic) {
+        long callId = ++lastCallId;
+        var changes =
+                new SubscriptionUpdate(
+                        epoch == 0 ? Optional.of(new TreeSet<>(List.of(topic))) : Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
+        handle(
+                new GroupEvent.Heartbeat(
+                        callId,
+                        memberId,
+                        epoch,
+                        instanceId,
+                        new MemberClientInfo("test", "localhost", true),
+                        changes,
+                        5_000,
+                        Optional.ofNullable(owned).map(TreeSet::new)));
+        return responseTo(callId);
+    }
+
+    /// Somebody without a stream says how far the group got in a partition.
+    GroupEffect commitOffset(
+            ClassicRequest.MemberIdentity identity, TopicIdPartition partition, long offset) {
+        long callId = ++lastCallId;
+        var committed = new CommittedOffset(offset, OptionalInt.of(3), "words", time().wallMs());
+        handle(
+                new GroupEvent.OffsetCommit(
+                        callId, identity, new TreeMap<>(Map.of(partition, committed))));
+        return responseTo(callId);
+    }
+
+    /// Something about the group as a whole.
+    GroupEffect request(LongFunction<GroupEvent> eventFactory) {
+        long callId = ++lastCallId;
+        handle(eventFactory.apply(callId));
+        return responseTo(callId);
+    }
+
+    private GroupEffect responseTo(long callId) {
+        return effectsFor(callId).stream().findFirst().orElse(null);
+    }
+
+    /// The group as it is shown.
+    public GroupSnapshot snapshot() {
+        return shard.groups().getFirst();
+    }
+
+    public void handle(GroupEvent event) {
+        apply(shard.handle(GROUP, event, time()));
+    }
+
+    public void commit(long stream, long epoch, TopicIdPartition partition, long offset) {
+        handle(
+                new GroupEvent.Committed(
+                        stream,
+                        offset,
+                        epoch,
+                        new TreeMap<>(
+                                Map.of(
+                                        partition,
+                                        new CommittedOffset(offset, "", time().wallMs())))));
+    }
+
+    void setOffset(TopicIdPartition partition, long offset) {
+        var committed = new CommittedOffset(offset, "", time().wallMs());
+        handle(
+                new GroupEvent.AlterOffsets(
+                        ++lastCallId,
+                        new TreeMap<>(Map.of(partition, committed)),
+                        new TreeSet<>()));
+    }
+
+    public void advanceTime(long ms) {
+        nowMs += ms;
+        apply(shard.tick(time()));
+    }
+
+    /// Every member acknowledges what it was told last, until nobody is told anything new.
+    public void acknowledgeUntilStable() {
+        int before;
+        do {
+            before = effects.size();
+            for (long stream = 1; stream <= lastCallId; stream++) {
+                var last = lastAssignment(stream);
+                if (last != null) {
+                    handle(new GroupEvent.Acknowledged(stream, last.epoch()));
+                }
+            }
+        } while (effects.size() > before);
+    }
+
+    public GroupEffect.Assigned assignment(long stream) {
+        var last = lastAssignment(stream);
+        if (last == null) {
+            throw new AssertionError("stream " + stream + " was told nothing: " + effects);
+        }
+        return last;
+    }
+
+    private GroupEffect.Assigned lastAssignment(long stream) {
+        return effects.stream()
+                .filter(GroupEffect.Assigned.class::isInstance)
+                .map(GroupEffect.Assigned.class::cast)
+                .filter(assigned -> assigned.recipient() == stream)
+                .reduce((_, later) -> later)
+                .orElse(null);
+    }
+
+    Collection<TopicIdPartition> partitions(long stream) {
+        return assignment(stream).partitions().stream()
+                .map(GroupEffect.AssignedPartition::partition)
+                .toList();
+    }
+
+    /// What was said to a stream or call, in order.
+    List<GroupEffect> effectsFor(long number) {
+        return effects.stream().filter(effect -> effect.recipient() == number).toList();
+    }
+
+    /// Another node reads the log and goes on.
+    void failOver() {
+        shard = new GroupCoordinatorShard(SETTINGS);
+        pendingAppends = 0;
+        log.forEach(shard::replay);
+        apply(shard.onLoaded(image, time()));
+    }
+
+    /// The log commits what it was given.
+    void commitLog() {
+        while (pendingAppends > 0) {
+            pendingAppends--;
+            apply(shard.onCommitted(time()));
+        }
+    }
+
+    private void apply(GroupCoordinatorShard.Output output) {
+        effects.addAll(output.effects());
+        if (output.records().isEmpty()) {
+            return;
+        }
+        log.addAll(output.records());
+        pendingAppends++;
+        if (!isLogSlow) {
+            commitLog();
+        }
+    }
+}

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.status.core.ClusterStatus;
+import dev.weir.broker.status.core.GroupLag.RecordPosition;
+import dev.weir.broker.status.core.LagTrend;
+import dev.weir.broker.status.core.NodeDiagnostics;
+import dev.weir.broker.status.core.NodeDiagnostics.ControllerView;
+import dev.weir.broker.status.core.NodeDiagnostics.FailingRequests;
+import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault;
+import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
+import dev.weir.broker.status.core.NodeDiagnostics.Voter;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.status.core.NodeReport.Directory;
+import dev.weir.broker.status.core.NodeReport.GroupReport;
+import dev.weir.broker.status.core.NodeReport.LedPartition;
+import dev.weir.broker.status.core.NodeReport.ProcessInfo;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.BrokerRemoved;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/// Builds the facts of a cluster of three voters with one partition, `t-0`. It is healthy until a
+/// test changes something: node 1 is the controller, leads the partition and evaluates.
+final class ClusterFactsBuilder {
+
+    static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 1), 0);
+    static final long NOW_MS = 1_000_000_000_000L;
+    static final long END_OFFSET = 1_000;
+
+    private static final List<Integer> IDS = List.of(1, 2, 3);
+
+    /// The registration and report of one node.
+    static final class Node {
+        Endpoint clientAddress;
+        Endpoint internalAddress;
+        boolean isRegistered = true;
+        boolean isFenced;
+        boolean responds = true;
+        boolean isComplete = true;
+        boolean isGcOverloaded;
+        OptionalLong contactAgeMs = OptionalLong.of(10);
+        long freeBytes = 50_000_000_000L;
+        long oldestWorkMs;
+        long metadataLagMs;
+        final List<ReplicaFault> faults = new ArrayList<>();
+        final List<FailingRequests> failures = new ArrayList<>();
+        final List<UnreachablePeer> unreachable = new ArrayList<>();
+        final List<NodeProblem> problems = new ArrayList<>();
+
+        Node(int id) {
+            clientAddress = new Endpoint("10.0.0." + id, 9400);
+            internalAddress = new Endpoint("10.0.0." + id, 9402);
+        }
+    }
+
+    int evaluatingNode = 1;
+    OptionalInt leaderId = OptionalInt.of(1);
+    boolean isControllerActive = true;
+    long controllerAheadBy;
+    boolean hasKafkaGateway;
+    OptionalInt partitionLeader = OptionalInt.of(1);
+    List<Integer> isr = IDS;
+    long lastWriteMs = NOW_MS;
+    final Map<Integer, Long> fencedSinceMs = new HashMap<>();
+    final Map<String, LagTrend> trends = new HashMap<>();
+
+    private final List<Node> nodes = IDS.stream().map(Node::new).toList();
+    private final List<GroupReport> groups = new ArrayList<>();
+    private final Map<RecordPosition, Long> recordTimes = new HashMap<>();
+
+    Node node(int id) {
+        return nodes.get(id - 1);
+    }
+
+    /// Makes a node one that has stopped and was fenced.
+    void down(int id, long sinceMs) {
+        node(id).isFenced = true;
+        node(id).responds = false;
+        fencedSinceMs.put(id, sinceMs);
+        isr = isr.stream().filter(each -> each != id).toList();
+    }
+
+    /// Adds a group that has committed an offset of its own, where a record of the given age is.
+    void group(String name, int members, boolean isSubscribed, long lagMs, long idleMs) {
+        long offset = lagMs == 0 ? END_OFFSET : groups.size();
+        recordTimes.put(new RecordPosition(PARTITION, offset), NOW_MS - lagMs);
+        add(
+                name,
+                members,
+                isSubscribed,
+                Map.of(PARTITION, new CommittedOffset(offset, "", NOW_MS - idleMs)),
+                idleMs);
+    }
+
+    void groupWithoutCommits(String name) {
+        add(name, 1, true, Map.of(), 0);
+    }
+
+    void lagGrows(String name) {
+        trends.put(
+                name,
+                new LagTrend(
+                        IntStream.rangeClosed(1, 3)
+                                .mapToObj(i -> new LagTrend.Sample(i, i, i * 30_000L, 0, 0))
+                                .toList()));
+    }
+
+    private void add(
+            String name,
+            int members,
+            boolean isSubscribed,
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            long idleMs) {
+        var state = members == 0 ? GroupSummary.State.EMPTY : GroupSummary.State.STABLE;
+        groups.add(
+                new GroupReport(
+                        new GroupSummary(name, state, members, false),
+                        offsets,
+                        isSubscribed ? Map.of(PARTITION, "m") : Map.of(),
+                        new TreeSet<>(isSubscribed ? Set.of(PARTITION) : Set.of()),
+                        Map.of(),
+                        NOW_MS - idleMs));
+    }
+
+    ClusterFacts build() {
+        var image = image();
+        var unhealthy = new TreeMap<TopicIdPartition, Long>();
+        if (partitionLeader.isEmpty() || isr.size() < IDS.size()) {
+            unhealthy.put(PARTITION, 5_000L);
+        }
+        var reports =
+                IDS.stream().filter(id -> node(id).responds).map(id -> report(id, image)).toList();
+        return new ClusterFacts(
+                evaluatingNode,
+                image,
+                new ConfigResolver(image, 1, Map.of()),
+                leaderId,
+                unhealthy,
+                fencedSinceMs,
+                ClusterStatus.of(reports, recordTimes, NOW_MS),
+                trends,
+                hasKafkaGateway);
+    }
+
+    private NodeReport report(int id, ClusterImage image) {
+        var node = node(id);
+        var voters =
+                IDS.stream()
+                        .map(
+                                each ->
+                                        new Voter(
+                                                each,
+                                                "10.0.0." + each + ":9401",
+                                                node(each).contactAgeMs))
+                        .toList();
+        var view = new ControllerView(1, image.offset() + controllerAheadBy, voters);
+        var led = new LedPartition(PARTITION, 0, 0, OptionalLong.of(lastWriteMs), 0, END_OFFSET);
+        var disk = new Directory("/data", 100_000_000_000L, node.freeBytes);
+        return new NodeReport(
+                id,
+                new ProcessInfo("1", 0, "", node.isGcOverloaded, List.of(disk), List.of()),
+                new NodeDiagnostics(
+                        id == 1 && isControllerActive ? Optional.of(view) : Optional.empty(),
+                        node.oldestWorkMs,
+                        node.metadataLagMs,
+                        node.faults,
+                        node.failures,
+                        node.unreachable,
+                        node.problems),
+                partitionLeader.equals(OptionalInt.of(id)) ? List.of(led) : List.of(),
+                id == 1 ? groups : List.of(),
+                node.isComplete);
+    }
+
+    private ClusterImage image() {
+        var records = new ArrayList<MetadataRecord>();
+        for (int id : IDS) {
+            records.add(
+                    new BrokerRegistered(
+                            new BrokerRegistration(
+                                    id,
+                                    new UUID(3, id),
+                                    id,
+                                    node(id).clientAddress,
+                                    node(id).internalAddress,
+                                    Optional.empty(),
+                                    List.of(new UUID(2, id)),
+                                    1,
+                                    1)));
+            if (!node(id).isFenced) {
+                records.add(new BrokerUnfenced(id, id));
+            }
+        }
+        records.add(new TopicCreated(PARTITION.topicId(), "t"));
+        records.add(
+                new PartitionCreated(
+                        PARTITION.topicId(),
+                        0,
+                        new PartitionState(
+                                IDS,
+                                IDS.stream().map(id -> new UUID(2, id)).toList(),
+                                isr,
+                                List.of(),
+                                List.of(),
+                                partitionLeader,
+                                3,
+                                7,
+                                false,
+                                new DeletionBoundary(0, 3))));
+        IDS.stream()
+                .filter(id -> !node(id).isRegistered)
+                .forEach(id -> records.add(new BrokerRemoved(id, id)));
+        return ClusterImage.EMPTY.with(records);
+    }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.Assignment;
+import dev.weir.api.v1.CommitResult;
+import dev.weir.api.v1.GroupOffset;
+import dev.weir.api.v1.JoinRequest;
+import dev.weir.api.v1.MemberCommit;
+import dev.weir.api.v1.Subscription;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.client.core.CommitOutcome;
+import dev.weir.client.core.GroupMemberEffect;
+import dev.weir.client.core.GroupTopicPartition;
+import dev.weir.client.core.MemberAssignment;
+import dev.weir.client.core.MembershipEndReason;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// Messages of a membership to and from the core's types.
+final class GroupMemberMessages {
+
+    private static final String FENCED = "FENCED_MEMBER_EPOCH";
+    private static final String MOVED = "MEMBER_MOVED";
+
+    private GroupMemberMessages() {}
+
+    static JoinRequest join(ConsumerConfig config, String memberId) {
+        var subscription =
+                Subscription.newBuilder()
+                        .addAllTopics(config.topics())
+                        .setAssignor(assignor(config.assignor()))
+                        .setRack(config.rack());
+        if (config.topicPattern() != null) {
+            subscription.setTopicPattern(config.topicPattern());
+        }
+        return JoinRequest.newBuilder()
+                .setJoin(
+                        dev.weir.api.v1.MemberJoin.newBuilder()
+                                .setGroup(config.groupId())
+                                .setMemberId(memberId)
+                                .setSubscription(subscription)
+                                .setInstanceId(config.groupInstanceId())
+                                .setRebalanceTimeoutMs((int) config.rebalanceTimeout().toMillis())
+                                .setClientId(config.clientId()))
+                .build();
+    }
+
+    static JoinRequest acknowledgement(long epoch) {
+        return JoinRequest.newBuilder().setAcknowledgedEpoch(epoch).build();
+    }
+
+    static JoinRequest leave() {
+        return JoinRequest.newBuilder().setLeave(true).build();
+    }
+
+    static JoinRequest commit(GroupMemberEffect.Commit<?> commit) {
+        var message =
+                MemberCommit.newBuilder()
+                        .setRequestId(commit.requestId())
+                        .setMemberEpoch(commit.epoch());
+        commit.offsets()
+                .forEach(
+                        (partition, offset) ->
+                                message.addOffsets(
+                                        GroupOffset.newBuilder()
+                                                .setTopic(topicRef(partition))
+                                                .setPartition(partition.partition())
+                                                .setOffset(offset)));
+        return JoinRequest.newBuilder().setCommit(message).build();
+    }
+
+    static MemberAssignment assignment(Assignment assignment) {
+        var partitions = new LinkedHashMap<GroupTopicPartition, OptionalLong>();
+        var createdAfterSubscription = new HashSet<GroupTopicPartition>();
+        for (var each : assignment.getPartitionsList()) {
+            var partition =
+                    new GroupTopicPartition(
+                            each.getTopic(),
+                            ProtoConverter.hex(each.getTopicId()),
+                            each.getPartition());
+            if (each.getCreatedAfterSubscription()) {
+                createdAfterSubscription.add(partition);
+            }
+            partitions.put(
+                    partition,
+                    each.hasCommittedOffset()
+                            ? OptionalLong.of(each.getCommittedOffset())
+                            : OptionalLong.empty());
+        }
+        return new MemberAssignment(
+                assignment.getMemberId(),
+                assignment.getMemberEpoch(),
+                partitions,
+                createdAfterSubscription);
+    }
+
+    /// What a commit came to.
+    ///
+    /// @param requested partitions of the request
+    static CommitOutcome outcome(CommitResult result, Set<GroupTopicPartition> requested) {
+        if (!result.hasError() || GrpcErrorMapper.isOk(result.getError())) {
+            return new CommitOutcome.Stored();
+        }
+        var failure = GrpcErrorMapper.toException(result.getError());
+        if (GrpcErrorMapper.isRetriable(failure)) {
+            return new CommitOutcome.Retry(retryDelayMs(failure));
+        }
+        var names =
+                Set.of(
+                        failure.metadata()
+                                .getOrDefault("rejected_partitions", "")
+                                .split("[^a-zA-Z0-9._-]+"));
+        var rejected =
+                requested.stream()
+                        .filter(each -> names.contains(each.topic() + "-" + each.partition()))
+                        .collect(Collectors.toSet());
+        return new CommitOutcome.Rejected(rejected.isEmpty() ? requested : rejected, failure);
+    }
+
+    /// Why a stream ended.
+    static MembershipEndReason endReason(ClientException failure) {
+        if (isRemoved(failure)) {
+            return new MembershipEndReason.Removed(failure);
+        }
+        if (failure.reason().equals("INSTANCE_ID_IN_USE")) {
+            return new MembershipEndReason.InstanceIdInUse(failure);
+        }
+        // Nobody else has this member's id: it was a stream that it had given up, and that some
+        // node had kept back.
+        boolean isOwnStaleStream = failure.reason().equals(MOVED);
+        return isOwnStaleStream || GrpcErrorMapper.isRetriable(failure)
+                ? new MembershipEndReason.Disconnected(retryDelayMs(failure))
+                : new MembershipEndReason.Rejected(failure);
+    }
+
+    /// Whether the group does not know the member any more.
+    static boolean isRemoved(ClientException failure) {
+        return failure.reason().equals("UNKNOWN_MEMBER")
+                || failure.reason().equals("REBALANCE_TIMED_OUT");
+    }
+
+    /// What the coordinator says of a partition that is another member's.
+    static ClientException fenced(List<TopicPartition> partitions) {
+        return new ClientException.Rejected(
+                io.grpc.Status.Code.FAILED_PRECONDITION,
+                FENCED,
+                "not assigned to this consumer, so it cannot commit: " + partitions,
+                Map.of("rejected_partitions", partitions.toString()),
+                Optional.empty());
+    }
+
+    private static long retryDelayMs(ClientException failure) {
+        return failure instanceof ClientException.Rejected rejected
+                ? rejected.retryDelay().map(Duration::toMillis).orElse(0L)
+                : 0;
+    }
+
+    private static TopicRef topicRef(GroupTopicPartition partition) {
+        return TopicRef.newBuilder().setId(topicId(partition)).build();
+    }
+
+    static ByteString topicId(GroupTopicPartition partition) {
+        return ByteString.copyFrom(HexFormat.of().parseHex(partition.topicId()));
+    }
+
+    private static dev.weir.api.v1.Assignor assignor(Assignor assignor) {
+        return switch (assignor) {
+            case STICKY -> dev.weir.api.v1.Assignor.ASSIGNOR_STICKY;
+            case UNIFORM -> dev.weir.api.v1.Assignor.ASSIGNOR_UNIFORM;
+            case RANGE -> dev.weir.api.v1.Assignor.ASSIGNOR_RANGE;
+            case RACK -> dev.weir.api.v1.Assignor.ASSIGNOR_RACK;
+        };
+    }
+}

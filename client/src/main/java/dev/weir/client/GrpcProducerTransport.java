@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import com.google.protobuf.UnsafeByteOperations;
+
+import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.DescribeTopicResponse;
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.GetServerInfoResponse;
+import dev.weir.api.v1.InitProducerRequest;
+import dev.weir.api.v1.InitProducerResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.ProduceRequest;
+import dev.weir.api.v1.ProduceResponse;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.TopicPartitions;
+import dev.weir.client.core.ProducerEffect;
+import dev.weir.client.core.ProducerIdAndEpoch;
+
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/// A producer's streams and calls. Everything here runs in the producer's turns, but the observers,
+/// which run on the connection's event loop and only post.
+final class GrpcProducerTransport implements SenderLoop.Transport {
+
+    private final NodeConnections nodes;
+    private final Duration requestTimeout;
+    private final dev.weir.api.v1.Acks acks;
+    private final Listener listener;
+    private final Map<Long, ProduceStreamCall> streams = new HashMap<>();
+    private final LeaderEpochTracker epochs = new LeaderEpochTracker();
+    private final Set<String> topics = new HashSet<>();
+
+    /// Is told what was learnt of topics.
+    interface Listener {
+
+        /// A topic has so many partitions. Event loops.
+        void onPartitionCount(TopicPartitions topic);
+
+        /// How many partitions a topic is taken to have.
+        int partitionCount(String topic);
+
+        /// No node says any more on its own when topics change. Event loops.
+        void onNotificationsLost();
+
+        /// Records are for a partition that is gone. In a turn.
+        void onDisplaced(ProducerEffect.Displaced<SendCallback> displaced);
+
+        /// A node knows no topic of that name, and nothing waits to be sent to it. In a turn.
+        ///
+        /// @return whether nothing is kept for it any more
+        boolean tryRemoveTopic(String topic);
+    }
+
+    /// @param listener told what was learnt of topics
+    GrpcProducerTransport(
+            NodeConnections nodes, Duration requestTimeout, Acks acks, Listener listener) {
+        this.nodes = nodes;
+        this.requestTimeout = requestTimeout;
+        this.listener = listener;
+        this.acks =
+                switch (acks) {
+                    case ALL -> dev.weir.api.v1.Acks.ACKS_ALL;
+                    case LEADER -> dev.weir.api.v1.Acks.ACKS_LEADER;
+                    case NONE -> dev.weir.api.v1.Acks.ACKS_NONE;
+                };
+    }
+
+    @Override
+    public void send(SenderLoop loop, ProducerEffect.Send<SendCallback> send) {
+        var batch = send.batch().bytes();
+        var request =
+                ProduceRequest.newBuilder()
+                        .setRequestId(send.requestId())
+                        .setTopic(ProtoConverter.topicRef(send.partition().topic()))
+                        .setPartition(send.partition().partition())
+                        .setAcks(acks)
+                        .setTopicPartitions(listener.partitionCount(send.partition().topic()))
+                        // Not copied: the array stays as it is until the batch is answered.
+                        .setRecordBatch(UnsafeByteOperations.unsafeWrap(batch))
+                        .build();
+        loop.onSent(send.streamId(), send.partition(), batch.limit(), request.getSerializedSize());
+        var call = streams.get(send.streamId());
+        if (call != null) {
+            call.send(request, send.partition());
+        }
+        if (acks == dev.weir.api.v1.Acks.ACKS_NONE) {
+            Runnable onReceived = () -> loop.onUnackedBatchReceived(send.batch().flushEpoch());
+            if (call == null) {
+                onReceived.run();
+            } else {
+                call.creditTracker.onSent(request.getSerializedSize(), onReceived);
+            }
+        }
+    }
+
+    @Override
+    public void openStream(SenderLoop loop, String node, long streamId) {
+        var call = new ProduceStreamCall(loop, node, streamId);
+        streams.put(streamId, call);
+        call.open();
+    }
+
+    @Override
+    public void endStream(long streamId) {
+        var call = streams.remove(streamId);
+        if (call != null) {
+            call.cancel();
+        }
+    }
+
+    @Override
+    public void probeNode(String node) {
+        nodes.probeAsync(node);
+        if (!nodes.leaderLookupAddress(node).equals(nodes.anyAddress())) {
+            // The lookups that follow must not go to the node that they are about.
+            nodes.rotateFrom(node);
+        }
+    }
+
+    @Override
+    public void resendDisplaced(ProducerEffect.Displaced<SendCallback> displaced) {
+        listener.onDisplaced(displaced);
+    }
+
+    @Override
+    public void initProducerId(
+            SenderLoop loop, ProducerEffect.InitProducerId<SendCallback> effect) {
+        var request = InitProducerRequest.newBuilder();
+        var last = effect.last();
+        if (last != null) {
+            request.setProducerId(last.producerId()).setProducerEpoch(last.producerEpoch());
+        }
+        var address = nodes.anyAddress();
+        var stub = withDeadline(ProduceServiceGrpc.newStub(nodes.channel(address)));
+        stub.initProducer(
+                request.build(),
+                new UnaryCallback<InitProducerResponse>() {
+                    @Override
+                    void onSuccess(InitProducerResponse response) {
+                        var identity =
+                                new ProducerIdAndEpoch(
+                                        response.getProducerId(),
+                                        (short) response.getProducerEpoch());
+                        loop.post((core, nowNs) -> core.onIdentity(identity, nowNs));
+                    }
+
+                    @Override
+                    void onFailure(ClientException failure) {
+                        // Older nodes report a lost response of the controller as final.
+                        var rejection =
+                                failure.reason().equals("CHANGE_OUTCOME_UNKNOWN")
+                                        ? null
+                                        : fatalError(address, failure);
+                        loop.post((core, nowNs) -> core.onIdentityFailed(rejection, nowNs));
+                    }
+                });
+    }
+
+    @Override
+    public void findLeaders(SenderLoop loop, String topic) {
+        topics.add(topic);
+        var address = nodes.anyAddress();
+        var channel = nodes.channel(address);
+        channel.resetConnectBackoff();
+        var request =
+                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
+        MetadataServiceGrpc.newStub(channel)
+                .withInterceptors(nodes.lookupDeadline(requestTimeout))
+                .describeTopic(
+                        request,
+                        new UnaryCallback<DescribeTopicResponse>() {
+                            @Override
+                            void onSuccess(DescribeTopicResponse response) {
+                                listener.onPartitionCount(ProtoConverter.partitionCount(response));
+                                postLeaders(loop, response);
+                            }
+
+                            @Override
+                            void onFailure(ClientException failure) {
+                                var rejection = fatalError(address, failure);
+                                boolean isUnknown = GrpcErrorMapper.isUnknownTopic(failure);
+                                loop.post(
+                                        (core, nowNs) -> {
+                                            if (isUnknown && !core.hasBatches(topic)) {
+                                                removeTopic(topic);
+                                            }
+                                            return core.onLeadersUnknown(topic, rejection, nowNs);
+                                        });
+                            }
+                        });
+    }
+
+    /// A topic that is gone is not asked for with every connection that comes back. If it was not
+    /// gone, it is described again when something is sent to it.
+    private void removeTopic(String topic) {
+        if (listener.tryRemoveTopic(topic)) {
+            topics.remove(topic);
+            epochs.remove(topic);
+        }
+    }
+
+    /// Asks again who leads what: a node that could not be reached is back.
+    ///
+    /// @return undoes it
+    Runnable watchReachability(SenderLoop loop) {
+        return nodes.addReachableListener(
+                () ->
+                        loop.post(
+                                (ignored, alsoIgnored) -> {
+                                    Set.copyOf(topics).forEach(topic -> findLeaders(loop, topic));
+                                    return List.of();
+                                }));
+    }
+
+    /// Tells the core what a description says of leaders, and how they are reached. One that is
+    /// older than what was heard already says nothing.
+    void postLeaders(SenderLoop loop, DescribeTopicResponse response) {
+        var topic = response.getTopic();
+        var leaders = new LinkedHashMap<TopicPartition, String>();
+        boolean allLeadersKnown = true;
+        for (var partition : topic.getPartitionsList()) {
+            var id = new TopicPartition(topic.getName(), partition.getPartition());
+            boolean isCurrentEpoch =
+                    epochs.updateFromMetadata(
+                            topic.getName(),
+                            topic.getId(),
+                            partition.getPartition(),
+                            partition.getLeaderEpoch());
+            boolean hasLeader = !partition.getLeaderAddress().isEmpty();
+            allLeadersKnown &= isCurrentEpoch && hasLeader;
+            if (isCurrentEpoch) {
+                // While nobody leads, a node waits for the leader better than this client could: it
+                // sees the election as it happens.
+                var leader = partition.getLeaderAddress();
+                leaders.put(id, hasLeader ? nodes.route(leader) : nodes.anyAddress());
+            }
+        }
+        boolean isComplete = allLeadersKnown;
+        loop.post((core, nowNs) -> core.onLeaders(topic.getName(), leaders, isComplete, nowNs));
+    }
+
+    private @Nullable RuntimeException fatalError(String address, ClientException failure) {
+        if (failure instanceof ClientException.Unreachable) {
+            nodes.onCallFailed(address, failure);
+        } else if (GrpcErrorMapper.isNodeFailure(failure)) {
+            nodes.rotateFrom(address);
+        }
+        return GrpcErrorMapper.isRetriable(failure) ? null : failure;
+    }
+
+    private <S extends AbstractStub<S>> S withDeadline(S stub) {
+        return stub.withDeadlineAfter(requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /// One answer or one failure.
+    private abstract static class UnaryCallback<T> implements StreamObserver<T> {
+
+        abstract void onSuccess(T response);
+
+        abstract void onFailure(ClientException failure);
+
+        @Override
+        public void onNext(T value) {
+            onSuccess(value);
+        }
+
+        @Override
+        public void onError(Throwable t) {
+            onFailure(GrpcErrorMapper.toException(t));
+        }
+
+        @Override
+        public void onCompleted() {
+            // The answer came before.
+        }
+    }
+
+    /// One produce stream. Opened after the node has named its limits, which shows too that it is
+    /// there.
+    private final class ProduceStreamCall
+            implements ClientResponseObserver<ProduceRequest, ProduceResponse> {
+
+        private final SenderLoop loop;
+        private final String node;
+        private final long streamId;
+        private final Map<Long, TopicPartition> inFlight = new ConcurrentHashMap<>();
+
+        /// Of `acks=none`.
+        private final CreditReturnTracker creditTracker = new CreditReturnTracker();
+
+        private volatile @Nullable ClientCallStreamObserver<ProduceRequest> requests;
+        private volatile boolean isCancelled;
+
+        ProduceStreamCall(SenderLoop loop, String node, long streamId) {
+            this.loop = loop;
+            this.node = node;
+            this.streamId = streamId;
+        }
+
+        void open() {
+            var channel = nodes.channel(node);
+            channel.resetConnectBackoff();
+            MetadataServiceGrpc.newStub(channel)
+                    .withInterceptors(nodes.lookupDeadline(requestTimeout))
+                    .getServerInfo(
+                            GetServerInfoRequest.getDefaultInstance(),
+                            new UnaryCallback<GetServerInfoResponse>() {
+                                @Override
+                                void onSuccess(GetServerInfoResponse info) {
+                                    long creditBytes =
+                                            info.getLimits().getInitialProduceCreditBytes();
+                                    if (!isCancelled) {
+                                        var unused =
+                                                ProduceServiceGrpc.newStub(channel)
+                                                        .produce(ProduceStreamCall.this);
+                                        loop.post(
+                                                (core, nowNs) ->
+                                                        core.onStreamOpened(
+                                                                streamId, creditBytes, nowNs));
+                                    }
+                                }
+
+                                @Override
+                                void onFailure(ClientException failure) {
+                                    onEnded(failure);
+                                }
+                            });
+        }
+
+        void send(ProduceRequest request, TopicPartition partition) {
+            var stream = requests;
+            if (stream != null) {
+                if (acks != dev.weir.api.v1.Acks.ACKS_NONE) {
+                    inFlight.put(request.getRequestId(), partition);
+                }
+                stream.onNext(request);
+            }
+        }
+
+        void cancel() {
+            isCancelled = true;
+            creditTracker.close();
+            var stream = requests;
+            if (stream != null) {
+                stream.cancel("given up", null);
+            }
+        }
+
+        @Override
+        public void beforeStart(ClientCallStreamObserver<ProduceRequest> requestStream) {
+            requests = requestStream;
+        }
+
+        @Override
+        public void onNext(ProduceResponse response) {
+            if (response.hasTopicPartitions()) {
+                listener.onPartitionCount(response.getTopicPartitions());
+            }
+            creditTracker.onCreditReturned(response.getCreditBytes());
+            boolean isAboutRequest = response.hasError() || response.getReceiptsCount() > 0;
+            var partition = inFlight.remove(response.getRequestId());
+            var outcome = isAboutRequest ? ProduceResponseParser.parse(response) : null;
+            if (partition != null && outcome != null) {
+                ProduceResponseParser.wrongLeaderEpoch(outcome)
+                        .ifPresent(
+                                epoch ->
+                                        epochs.updateFromError(
+                                                partition.topic(), partition.partition(), epoch));
+            }
+            loop.post(
+                    (core, nowNs) ->
+                            core.onResponse(
+                                    streamId,
+                                    response.getRequestId(),
+                                    outcome,
+                                    response.getCreditBytes(),
+                                    nowNs));
+        }
+
+        @Override
+        public void onError(Throwable t) {
+            onEnded(GrpcErrorMapper.toException(t));
+        }
+
+        @Override
+        public void onCompleted() {
+            onEnded(
+                    new ClientException.Unreachable(
+                            node + " ended the stream", new IllegalStateException("ended")));
+        }
+
+        private void onEnded(ClientException failure) {
+            listener.onNotificationsLost();
+            creditTracker.close();
+            if (failure instanceof ClientException.IncompatibleClasspath) {
+                loop.close(failure);
+            } else if (failure instanceof ClientException.Unreachable) {
+                nodes.markUnreachable(node);
+            }
+            loop.post(
+                    (core, nowNs) -> {
+                        streams.remove(streamId);
+                        return core.onStreamEnded(streamId, failure, nowNs);
+                    });
+        }
+    }
+}

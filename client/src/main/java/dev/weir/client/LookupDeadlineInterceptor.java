@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.client.core.AdaptiveLookupTimeout;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+
+import java.util.concurrent.TimeUnit;
+
+/// Sets the deadline of a unary call from a [AdaptiveLookupTimeout] and reports the result back to
+/// it. Thread-safe.
+///
+/// @param timeout shared by all calls to the cluster; guarded by its own monitor
+/// @param limitNs upper bound of the deadline, in nanoseconds
+record LookupDeadlineInterceptor(AdaptiveLookupTimeout timeout, long limitNs)
+        implements ClientInterceptor {
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        long startNs = System.nanoTime();
+        long timeoutNs;
+        synchronized (timeout) {
+            timeoutNs = Math.min(limitNs, timeout.timeoutNs(startNs));
+        }
+        var call = next.newCall(method, options.withDeadlineAfter(timeoutNs, TimeUnit.NANOSECONDS));
+        return new SimpleForwardingClientCall<>(call) {
+            @Override
+            public void start(Listener<R> listener, Metadata headers) {
+                super.start(
+                        new SimpleForwardingClientCallListener<>(listener) {
+                            @Override
+                            public void onClose(Status status, Metadata trailers) {
+                                record(status, startNs);
+                                super.onClose(status, trailers);
+                            }
+                        },
+                        headers);
+            }
+        };
+    }
+
+    private void record(Status status, long startNs) {
+        long nowNs = System.nanoTime();
+        synchronized (timeout) {
+            if (status.isOk()) {
+                timeout.onResponse(nowNs - startNs, nowNs);
+            } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                timeout.onTimeout(nowNs);
+            }
+        }
+    }
+}

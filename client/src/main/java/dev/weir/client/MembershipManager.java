@@ -1,0 +1,395 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.CommitResult;
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.GetServerInfoResponse;
+import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.JoinRequest;
+import dev.weir.api.v1.JoinResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.client.core.AssignmentChange;
+import dev.weir.client.core.GroupMemberCore;
+import dev.weir.client.core.GroupMemberEffect;
+import dev.weir.client.core.GroupTopicPartition;
+import dev.weir.client.core.MembershipEndReason;
+
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/// A consumer's place in its group: one `Join` stream, kept up whether the program polls or not.
+///
+/// The monitor guards core and stream. What the network says goes through a queue to this class's
+/// thread, which also keeps the time; what the consumer wants enters the core directly. Commits are
+/// answered outside of the monitor.
+final class MembershipManager {
+
+    /// Something for the core to decide on.
+    @FunctionalInterface
+    private interface Event {
+        List<GroupMemberEffect<CompletableFuture<Void>>> on(
+                GroupMemberCore<CompletableFuture<Void>> member, long nowNs);
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipManager.class);
+
+    private final ConsumerConfig config;
+    private final NodeConnections nodes;
+    private final Duration commitTimeout;
+    private final Runnable onChange;
+    private final GroupMemberCore<CompletableFuture<Void>> member;
+    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+    private @Nullable JoinStream call;
+    private volatile boolean isChanged;
+    private volatile boolean isClosed;
+
+    /// Begins to join.
+    ///
+    /// @param onChange called on any thread whenever [#isChanged] becomes `true`
+    MembershipManager(
+            ConsumerConfig config,
+            Duration commitTimeout,
+            NodeConnections nodes,
+            Runnable onChange) {
+        this.config = config;
+        this.nodes = nodes;
+        this.commitTimeout = commitTimeout;
+        this.onChange = onChange;
+        this.member =
+                new GroupMemberCore<>(
+                        commitTimeout.toNanos(),
+                        ThreadLocalRandom.current().nextLong(),
+                        System.nanoTime());
+        // No virtual thread: a program that keeps their carriers busy must not lose its place.
+        var unused = Thread.ofPlatform().name("weir-consumer").daemon(true).start(this::run);
+    }
+
+    /// Whether [#pollChange] has something to say. Costs next to nothing.
+    boolean isChanged() {
+        return isChanged;
+    }
+
+    synchronized AssignmentChange pollChange() {
+        isChanged = member.rejection() != null;
+        return member.pollChange();
+    }
+
+    /// Why the group does not take this consumer.
+    synchronized @Nullable RuntimeException rejection() {
+        return member.rejection();
+    }
+
+    /// What was revoked is neither read nor committed any more.
+    void onPartitionsReleased() {
+        step(GroupMemberCore::onPartitionsReleased);
+    }
+
+    /// Commits offsets of partitions that were taken and not released.
+    ///
+    /// @return fails with a [ClientException]
+    CompletableFuture<Void> commit(Map<GroupTopicPartition, Long> offsets) {
+        var commit = new CompletableFuture<Void>();
+        step((core, nowNs) -> core.commit(offsets, commit, nowNs));
+        return commit;
+    }
+
+    /// Ends the membership. Commits that are not answered fail.
+    ///
+    /// @param isPermanent whether others may have the partitions at once, and not only when it is
+    ///   clear that this member does not come back
+    /// @param timeout how long to wait for the node to have heard it
+    void close(boolean isPermanent, Duration timeout) {
+        step((core, ignored) -> core.leave(isPermanent));
+        isClosed = true;
+        events.add((ignored, alsoIgnored) -> List.of()); // wakes the thread
+        JoinStream last;
+        synchronized (this) {
+            last = call;
+        }
+        if (last != null) {
+            last.awaitEnd(timeout);
+            synchronized (this) {
+                last.cancel();
+            }
+        }
+        fail(new ClientException.Closed("the consumer is closed"));
+    }
+
+    private void run() {
+        try {
+            while (!isClosed) {
+                var event = events.poll(waitNs(), TimeUnit.NANOSECONDS);
+                if (event != null) {
+                    step(event);
+                }
+                step(GroupMemberCore::onTick);
+            }
+        } catch (InterruptedException e) {
+            fail(new ClientException.Closed("the consumer's thread was interrupted"));
+        } catch (ClientException.Closed | RejectedExecutionException e) {
+            fail(new ClientException.Closed("the client was closed before its consumer"));
+        } catch (RuntimeException | Error e) {
+            // Nothing that can go wrong here is a state to go on from; the program must hear of it.
+            LOG.error("the consumer of group {} stopped on a defect", config.groupId(), e);
+            fail(new ClientException.Closed("the consumer stopped on a defect: " + e));
+        }
+    }
+
+    private void fail(ClientException cause) {
+        step((core, ignored) -> core.onRejected(cause));
+    }
+
+    private synchronized long waitNs() {
+        long nowNs = System.nanoTime();
+        return Math.max(0, member.tickAtNs(nowNs) - nowNs);
+    }
+
+    private void step(Event event) {
+        var completions = new ArrayList<Runnable>();
+        synchronized (this) {
+            for (var effect : event.on(member, System.nanoTime())) {
+                perform(effect, completions);
+            }
+        }
+        completions.forEach(Runnable::run);
+    }
+
+    private void perform(
+            GroupMemberEffect<CompletableFuture<Void>> effect, List<Runnable> completions) {
+        switch (effect) {
+            case GroupMemberEffect.OpenStream<?>(long streamId, String memberId) ->
+                    openStream(streamId, memberId);
+            case GroupMemberEffect.AbandonStream<?>() -> abandonStream();
+            case GroupMemberEffect.ProbeNode<?>(long streamId) -> probeNode(streamId);
+            case GroupMemberEffect.Acknowledge<?>(long epoch) ->
+                    send(GroupMemberMessages.acknowledgement(epoch));
+            case GroupMemberEffect.Commit<?> commit -> commit(commit);
+            case GroupMemberEffect.Leave<?>() -> {
+                send(GroupMemberMessages.leave());
+                if (call != null) {
+                    call.halfClose();
+                }
+            }
+            case GroupMemberEffect.AssignmentChanged<?>() -> {
+                isChanged = true;
+                completions.add(onChange);
+            }
+            case GroupMemberEffect.CommitSucceeded<CompletableFuture<Void>>(var commit) ->
+                    completions.add(() -> commit.complete(null));
+            case GroupMemberEffect.CommitFailed<CompletableFuture<Void>>(var commit, var cause) ->
+                    completions.add(() -> commit.completeExceptionally(toException(cause)));
+        }
+    }
+
+    private RuntimeException toException(@Nullable RuntimeException cause) {
+        return cause != null
+                ? cause
+                : new ClientException.Unreachable(
+                        "group "
+                                + config.groupId()
+                                + " did not answer a commit within "
+                                + commitTimeout.toMillis()
+                                + " ms; it may be stored",
+                        new IllegalStateException("no answer"));
+    }
+
+    private void openStream(long streamId, String memberId) {
+        if (call != null) {
+            call.cancel();
+        }
+        var node = nodes.anyAddress();
+        var next = new JoinStream(streamId, node);
+        call = next;
+        var channel = nodes.channel(node);
+        channel.resetConnectBackoff();
+        var unused = GroupServiceGrpc.newStub(channel).join(next);
+        next.send(GroupMemberMessages.join(config, memberId));
+    }
+
+    private void abandonStream() {
+        if (call != null) {
+            nodes.rotateFrom(call.node);
+            call.cancel();
+        }
+    }
+
+    private void probeNode(long streamId) {
+        if (call == null) {
+            return;
+        }
+        var node = call.node;
+        MetadataServiceGrpc.newStub(nodes.channel(node))
+                .withInterceptors(nodes.lookupDeadline())
+                .getServerInfo(
+                        GetServerInfoRequest.getDefaultInstance(),
+                        new StreamObserver<>() {
+                            @Override
+                            public void onNext(GetServerInfoResponse response) {
+                                onProbeResult(true);
+                            }
+
+                            @Override
+                            public void onError(Throwable failure) {
+                                // A refusal is an answer; a broken connection ends the stream too.
+                                onProbeResult(!nodes.isUnresponsive(node, failure));
+                            }
+
+                            @Override
+                            public void onCompleted() {
+                                // The answer came before.
+                            }
+
+                            private void onProbeResult(boolean isAlive) {
+                                events.add(
+                                        (core, nowNs) ->
+                                                core.onProbeResult(streamId, isAlive, nowNs));
+                            }
+                        });
+    }
+
+    private void commit(GroupMemberEffect.Commit<?> commit) {
+        if (call != null) {
+            call.inFlightCommit = commit.offsets().keySet();
+            call.send(GroupMemberMessages.commit(commit));
+        }
+    }
+
+    private void send(JoinRequest request) {
+        if (call != null) {
+            call.send(request);
+        }
+    }
+
+    /// One stream. What it is told runs on the connection's event loop and only posts.
+    private final class JoinStream implements ClientResponseObserver<JoinRequest, JoinResponse> {
+
+        private final long streamId;
+        private final String node;
+        private final CountDownLatch ended = new CountDownLatch(1);
+        private @Nullable ClientCallStreamObserver<JoinRequest> requests;
+        private boolean isHalfClosed;
+        private volatile boolean isCancelled;
+
+        /// Partitions of the one commit that is on its way.
+        private volatile Set<GroupTopicPartition> inFlightCommit = Set.of();
+
+        JoinStream(long streamId, String node) {
+            this.streamId = streamId;
+            this.node = node;
+        }
+
+        void send(JoinRequest request) {
+            if (requests != null && !isHalfClosed && !isFinished()) {
+                requests.onNext(request);
+            }
+        }
+
+        void halfClose() {
+            if (requests != null && !isFinished()) {
+                isHalfClosed = true;
+                requests.onCompleted();
+            }
+        }
+
+        void cancel() {
+            if (requests != null && !isFinished()) {
+                isCancelled = true;
+                requests.cancel("given up", null);
+            }
+        }
+
+        /// Whether there is nobody to say anything to. The connection may be gone too, and would
+        /// not take it.
+        private boolean isFinished() {
+            return isCancelled || ended.getCount() == 0;
+        }
+
+        /// Waits for the node to end a stream that this side has closed.
+        void awaitEnd(Duration timeout) {
+            try {
+                if (isHalfClosed) {
+                    var unused = ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+                }
+            } catch (InterruptedException ignored) {
+                Thread.currentThread().interrupt();
+            }
+        }
+
+        @Override
+        public void beforeStart(ClientCallStreamObserver<JoinRequest> requestStream) {
+            requests = requestStream;
+        }
+
+        @Override
+        public void onNext(JoinResponse response) {
+            switch (response.getResponseCase()) {
+                case ASSIGNMENT -> {
+                    var assignment = GroupMemberMessages.assignment(response.getAssignment());
+                    events.add((core, nowNs) -> core.onAssignment(streamId, assignment, nowNs));
+                }
+                case COMMITTED -> onCommitResult(response.getCommitted());
+                case RESPONSE_NOT_SET -> {
+                    // A newer server says something that this client does not know.
+                }
+            }
+        }
+
+        private void onCommitResult(CommitResult result) {
+            if (result.hasError()) {
+                var failure = GrpcErrorMapper.toException(result.getError());
+                if (GroupMemberMessages.isRemoved(failure)) {
+                    onEnded(failure);
+                    return;
+                }
+            }
+            var outcome = GroupMemberMessages.outcome(result, inFlightCommit);
+            long requestId = result.getRequestId();
+            events.add((core, nowNs) -> core.onCommitResponse(streamId, requestId, outcome, nowNs));
+        }
+
+        @Override
+        public void onError(Throwable t) {
+            if (isCancelled) {
+                return;
+            }
+            var failure = GrpcErrorMapper.toException(t);
+            if (failure instanceof ClientException.Unreachable) {
+                nodes.markUnreachable(node);
+            } else if (GrpcErrorMapper.isNodeFailure(failure)) {
+                nodes.rotateFrom(node);
+            }
+            onEnded(failure);
+        }
+
+        @Override
+        public void onCompleted() {
+            onEnded(
+                    new ClientException.Unreachable(
+                            node + " ended the stream", new IllegalStateException("ended")));
+        }
+
+        void onEnded(ClientException failure) {
+            ended.countDown();
+            MembershipEndReason end = GroupMemberMessages.endReason(failure);
+            events.add((core, nowNs) -> core.onStreamEnded(streamId, end, nowNs));
+        }
+    }
+}

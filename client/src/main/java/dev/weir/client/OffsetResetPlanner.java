@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.ListOffsetsRequest;
+import dev.weir.api.v1.ListOffsetsResponse;
+
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.ToLongBiFunction;
+import java.util.stream.Collectors;
+
+/// Finds where a group would go on. Changes nothing. Blocks; any thread.
+final class OffsetResetPlanner {
+
+    private final RetryingRpcClient rpc;
+    private final Map<TopicPartition, GroupDescription.Partition> partitions;
+
+    /// @param partitions as the group has them now
+    OffsetResetPlanner(RetryingRpcClient rpc, List<GroupDescription.Partition> partitions) {
+        this.rpc = rpc;
+        this.partitions =
+                partitions.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        GroupDescription.Partition::partition, each -> each));
+    }
+
+    /// At a position of each partition. An offset outside of the log becomes the nearest one in it.
+    List<OffsetReset> resetTo(Collection<TopicPartition> targets, StartPosition position) {
+        return plan(
+                targets,
+                (partition, ignored) -> {
+                    if (position instanceof StartPosition.AtOffset(long offset)) {
+                        var log = listOffsets(partition, StartPosition.LATEST);
+                        return Math.clamp(offset, log.getLogStartOffset(), log.getHighWatermark());
+                    }
+                    return listOffsets(partition, position).getOffset();
+                });
+    }
+
+    /// So many records further on, or back if negative, but within the log.
+    List<OffsetReset> shiftBy(Collection<TopicPartition> targets, long records) {
+        return plan(
+                targets,
+                (partition, committed) -> {
+                    var log = listOffsets(partition, StartPosition.LATEST);
+                    long start = log.getLogStartOffset();
+                    long from = committed.orElse(start);
+                    return from + Math.clamp(records, start - from, log.getHighWatermark() - from);
+                });
+    }
+
+    private List<OffsetReset> plan(
+            Collection<TopicPartition> targets,
+            ToLongBiFunction<TopicPartition, OptionalLong> newOffset) {
+        return new LinkedHashSet<>(targets)
+                .stream()
+                        .map(
+                                partition -> {
+                                    var current = partitions.get(partition);
+                                    var old =
+                                            current == null
+                                                    ? OptionalLong.empty()
+                                                    : current.committedOffset();
+                                    return new OffsetReset(
+                                            partition,
+                                            old,
+                                            newOffset.applyAsLong(partition, old),
+                                            current == null ? "" : current.owner());
+                                })
+                        .toList();
+    }
+
+    private ListOffsetsResponse listOffsets(TopicPartition partition, StartPosition position) {
+        var request =
+                ListOffsetsRequest.newBuilder()
+                        .setTopic(ProtoConverter.topicRef(partition.topic()))
+                        .setPartition(partition.partition())
+                        .setPosition(ProtoConverter.startPosition(position))
+                        .build();
+        return rpc.query(
+                channel ->
+                        rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(channel))
+                                .listOffsets(request));
+    }
+}

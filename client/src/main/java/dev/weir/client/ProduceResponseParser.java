@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.ProduceResponse;
+import dev.weir.client.core.ProduceAck;
+import dev.weir.client.core.ProduceAttemptResult;
+
+import java.time.Duration;
+import java.util.OptionalInt;
+import java.util.regex.Pattern;
+
+/// Answers to produce requests, as the core takes them. Stateless.
+final class ProduceResponseParser {
+
+    private static final Pattern EPOCH = Pattern.compile("[0-9]{1,9}");
+
+    private ProduceResponseParser() {}
+
+    /// What an answer about a request says.
+    static ProduceAttemptResult parse(ProduceResponse response) {
+        if (!response.hasError() || GrpcErrorMapper.isOk(response.getError())) {
+            var receipt = response.getReceipts(0);
+            return new ProduceAttemptResult.Accepted(
+                    new ProduceAck(
+                            receipt.getBaseOffset(),
+                            receipt.getLeaderEpoch(),
+                            receipt.getDurabilityValue(),
+                            receipt.getReplicasList(),
+                            receipt.getDurableReplicasList(),
+                            receipt.hasLogAppendTimeMs()
+                                    ? receipt.getLogAppendTimeMs()
+                                    : Receipt.NO_TIME));
+        }
+        var failure = GrpcErrorMapper.toException(response.getError());
+        long delayMs = failure.retryDelay().map(Duration::toMillis).orElse(0L);
+        return switch (failure.reason()) {
+            case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER_ID" ->
+                    new ProduceAttemptResult.OutOfSequence(failure);
+            case "PRODUCER_FENCED" -> new ProduceAttemptResult.Fenced(failure);
+            // A leader whose metadata is a moment behind does not know a new topic yet; whether it
+            // is there at all is said by who is asked for leaders.
+            case "NOT_LEADER",
+                    "FENCED_LEADER_EPOCH",
+                    "UNKNOWN_TOPIC_ID",
+                    "UNKNOWN_TOPIC_OR_PARTITION" ->
+                    new ProduceAttemptResult.Retry(false, true, delayMs, failure);
+            case "OUTCOME_UNKNOWN" -> new ProduceAttemptResult.Retry(true, false, delayMs, failure);
+            default ->
+                    GrpcErrorMapper.isRetriable(failure)
+                            ? new ProduceAttemptResult.Retry(false, false, delayMs, failure)
+                            : new ProduceAttemptResult.Rejected(failure);
+        };
+    }
+
+    /// The epoch that a node knows which refused because it does not lead.
+    static OptionalInt wrongLeaderEpoch(ProduceAttemptResult outcome) {
+        if (outcome instanceof ProduceAttemptResult.Retry retry
+                && retry.isWrongNode()
+                && retry.cause() instanceof ClientException.Rejected rejected) {
+            var epoch = rejected.metadata().getOrDefault("epoch", "");
+            if (EPOCH.matcher(epoch).matches()) {
+                return OptionalInt.of(Integer.parseInt(epoch));
+            }
+        }
+        return OptionalInt.empty();
+    }
+}

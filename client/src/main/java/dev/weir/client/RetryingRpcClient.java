@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.DescribeTopicResponse;
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.TopicDescription;
+import dev.weir.client.core.RetryBackoff;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.stub.AbstractStub;
+
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/// Unary calls with their retries. Blocks; any thread.
+final class RetryingRpcClient {
+
+    private static final long ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+
+    private final NodeConnections nodes;
+    private final Duration timeout;
+
+    RetryingRpcClient(NodeConnections nodes, Duration timeout) {
+        this.nodes = nodes;
+        this.timeout = timeout;
+    }
+
+    NodeConnections nodes() {
+        return nodes;
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    /// For a change: it is sent once, so it may take all the time there is.
+    <S extends AbstractStub<S>> S withDeadline(S stub) {
+        return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /// For a question: where another node can be asked, one that is silent does not get all the
+    /// time there is.
+    <S extends AbstractStub<S>> S withAttemptDeadline(S stub) {
+        long ns =
+                nodes.count() > 1
+                        ? Math.min(timeout.toNanos(), ATTEMPT_TIMEOUT_NS)
+                        : timeout.toNanos();
+        return stub.withDeadlineAfter(ns, TimeUnit.NANOSECONDS);
+    }
+
+    /// Asks until there is an answer that will not change by asking again.
+    <T> T query(Function<ManagedChannel, T> call) {
+        return callWithRetries(call, true);
+    }
+
+    /// Sends a change to a node that answers, and again only when it says that nothing was changed.
+    <T> T mutate(Function<ManagedChannel, T> call) {
+        query(
+                channel ->
+                        withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(channel))
+                                .getServerInfo(GetServerInfoRequest.getDefaultInstance()));
+        return callWithRetries(call, false);
+    }
+
+    /// Describes a topic.
+    ///
+    /// @param anyChannel a node to ask
+    DescribeTopicResponse describeTopic(ManagedChannel anyChannel, String topic) {
+        var request =
+                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
+        return withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(anyChannel))
+                .describeTopic(request);
+    }
+
+    /// Who leads a partition, by its topic's description; empty: nobody now.
+    ///
+    /// @throws ClientException if there is no such partition
+    static String leaderAddress(TopicDescription topic, TopicPartition partition) {
+        for (var each : topic.getPartitionsList()) {
+            if (each.getPartition() == partition.partition()) {
+                return each.getLeaderAddress();
+            }
+        }
+        throw GrpcErrorMapper.unknownPartition(
+                partition.topic(), String.valueOf(partition.partition()));
+    }
+
+    /// The address of a partition's leader.
+    ///
+    /// @param anyChannel a node to ask
+    /// @throws ClientException if there is no such partition
+    /// @throws io.grpc.StatusRuntimeException `UNAVAILABLE` while nobody leads it
+    String leaderAddress(ManagedChannel anyChannel, TopicPartition partition) {
+        var address =
+                leaderAddress(describeTopic(anyChannel, partition.topic()).getTopic(), partition);
+        if (address.isEmpty()) {
+            throw Status.UNAVAILABLE
+                    .withDescription(partition + " has no leader")
+                    .asRuntimeException();
+        }
+        return address;
+    }
+
+    /// Asks a partition's leader, or who stands for it, until there is an answer that will not
+    /// change by asking again.
+    <T> T queryLeader(TopicPartition partition, Function<ManagedChannel, T> call) {
+        return query(
+                anyChannel -> {
+                    var leader = nodes.route(leaderAddress(anyChannel, partition));
+                    try {
+                        return call.apply(nodes.channel(leader));
+                    } catch (io.grpc.StatusRuntimeException e) {
+                        throw new NodeCallException(leader, e);
+                    }
+                });
+    }
+
+    /// It was not the node that was asked first which failed.
+    private static final class NodeCallException extends RuntimeException {
+
+        private static final long serialVersionUID = 1;
+        private final String address;
+        private final io.grpc.StatusRuntimeException failure;
+
+        NodeCallException(String address, io.grpc.StatusRuntimeException failure) {
+            super(failure);
+            this.address = address;
+            this.failure = failure;
+        }
+    }
+
+    private <T> T callWithRetries(Function<ManagedChannel, T> call, boolean retryIfNoResponse) {
+        var attemptKey = new Object();
+        try {
+            return callWithRetries(call, retryIfNoResponse, attemptKey);
+        } finally {
+            nodes.pendingAttempts().end(attemptKey);
+        }
+    }
+
+    private <T> T callWithRetries(
+            Function<ManagedChannel, T> call, boolean retryIfNoResponse, Object attemptKey) {
+        var backoff = RetryBackoff.forCalls(ThreadLocalRandom.current().nextLong());
+        long startNs = System.nanoTime();
+        int untriedNodes = nodes.count() - 1;
+        while (true) {
+            var address = nodes.anyAddress();
+            try {
+                nodes.pendingAttempts().begin(attemptKey, address);
+                return call.apply(nodes.channel(address));
+            } catch (io.grpc.StatusRuntimeException | NodeCallException e) {
+                if (e instanceof NodeCallException nodeFailure) {
+                    address = nodeFailure.address;
+                }
+                var failure =
+                        GrpcErrorMapper.toException(
+                                e instanceof NodeCallException nodeFailure
+                                        ? nodeFailure.failure
+                                        : e);
+                boolean isUnreachable = failure instanceof ClientException.Unreachable;
+                boolean isNodeFailure = GrpcErrorMapper.isNodeFailure(failure);
+                // Another node is asked at once, the same one later.
+                long delayMs = isNodeFailure && untriedNodes-- > 0 ? 0 : delayMs(failure, backoff);
+                boolean canRetry =
+                        isUnreachable ? retryIfNoResponse : GrpcErrorMapper.isRetriable(failure);
+                long remainingNs = timeout.toNanos() - (System.nanoTime() - startNs);
+                if (!canRetry || TimeUnit.MILLISECONDS.toNanos(delayMs) >= remainingNs) {
+                    throw failure;
+                }
+                nodes.pendingAttempts().onFailure(attemptKey, failure);
+                if (isUnreachable) {
+                    nodes.markUnreachable(address);
+                } else if (isNodeFailure) {
+                    nodes.rotateFrom(address);
+                }
+                sleep(delayMs);
+                nodes.channel(nodes.anyAddress()).resetConnectBackoff();
+            }
+        }
+    }
+
+    private static long delayMs(ClientException failure, RetryBackoff backoff) {
+        long delayMs = backoff.nextDelayMs();
+        return failure instanceof ClientException.Rejected rejected
+                ? rejected.retryDelay().map(Duration::toMillis).orElse(delayMs)
+                : delayMs;
+    }
+
+    private static void sleep(long delayMs) {
+        try {
+            Thread.sleep(delayMs);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ClientException.Unreachable("interrupted", e);
+        }
+    }
+}

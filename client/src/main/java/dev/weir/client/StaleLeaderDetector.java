@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.DescribeTopicResponse;
+import dev.weir.api.v1.MetadataServiceGrpc;
+
+import io.grpc.stub.StreamObserver;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+
+/// Looks who leads the partitions that a reader hears nothing of: there may be nothing to read, or
+/// their leader hangs and does not know that another one leads by now.
+///
+/// The reader's own, but for the answers, which come on a network thread.
+final class StaleLeaderDetector {
+
+    private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(2);
+
+    private final NodeConnections nodes;
+    private final Queue<DescribeTopicResponse> responses = new ConcurrentLinkedQueue<>();
+
+    StaleLeaderDetector(NodeConnections nodes) {
+        this.nodes = nodes;
+    }
+
+    /// Asks where that is due, and takes the answers to earlier questions.
+    ///
+    /// @return what is better read from another node
+    List<PartitionFetchState> check(Collection<PartitionFetchState> assignments, long nowNs) {
+        var stale = new ArrayList<PartitionFetchState>();
+        for (var response = responses.poll(); response != null; response = responses.poll()) {
+            collectStale(response, assignments, stale);
+        }
+        var queriedTopics = new HashSet<String>();
+        for (var assignment : assignments) {
+            var stream = assignment.stream();
+            if (stream != null && assignment.checkIdleTimeout(nowNs, IDLE_NS)) {
+                if (queriedTopics.add(assignment.partition.topic())) {
+                    describeTopicAsync(
+                            assignment.partition.topic(), nodes.leaderLookupAddress(stream.node()));
+                }
+            }
+        }
+        return stale;
+    }
+
+    private void collectStale(
+            DescribeTopicResponse response,
+            Collection<PartitionFetchState> assignments,
+            List<PartitionFetchState> stale) {
+        for (var assignment : assignments) {
+            var stream = assignment.stream();
+            if (stream == null
+                    || !assignment.partition.topic().equals(response.getTopic().getName())) {
+                continue;
+            }
+            for (var partition : response.getTopic().getPartitionsList()) {
+                if (partition.getPartition() == assignment.partition.partition()
+                        && !partition.getLeaderAddress().isEmpty()
+                        && !nodes.route(partition.getLeaderAddress()).equals(stream.node())
+                        && (partition.getLeaderEpoch() > assignment.cursor.leaderEpoch()
+                                || assignment.replica.isOutOfSync(partition))) {
+                    stale.add(assignment);
+                    // The old leader may name itself when the reader looks up the new one.
+                    nodes.rotateFrom(stream.node());
+                }
+            }
+        }
+    }
+
+    private void describeTopicAsync(String topic, String address) {
+        var request =
+                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
+        MetadataServiceGrpc.newStub(nodes.channel(address))
+                .withInterceptors(nodes.lookupDeadline())
+                .describeTopic(
+                        request,
+                        new StreamObserver<>() {
+                            @Override
+                            public void onNext(DescribeTopicResponse response) {
+                                responses.add(response);
+                            }
+
+                            @Override
+                            public void onError(Throwable t) {
+                                if (GrpcErrorMapper.toException(t)
+                                        instanceof ClientException.Unreachable) {
+                                    nodes.onCallFailed(address, t);
+                                }
+                            }
+
+                            @Override
+                            public void onCompleted() {
+                                // The answer came before.
+                            }
+                        });
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.samples.DocSamples;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// The programs of `docs/clients.md`, which [DocSamples] has: [ClientDocsTest] compares them.
+@Timeout(60)
+class DocSamplesTest {
+
+    private final FakeGroupCoordinator group = new FakeGroupCoordinator(0);
+    private FakeNode node;
+    private WeirClient client;
+    private DocSamples samples;
+
+    @BeforeEach
+    void startAndProduce() throws Exception {
+        node = new FakeNode(group);
+        node.createTopic("orders", 1);
+        group.topic = "orders";
+        client = WeirClient.connect(node.address());
+        samples = new DocSamples(client);
+        samples.produce();
+    }
+
+    @AfterEach
+    void assertBilledAndCommitted() {
+        client.close();
+        node.close();
+        assertThat(samples.bills()).containsExactly("customer-7: 2 lock gates");
+        assertThat(group.committed).containsEntry(0, 1L);
+    }
+
+    @Test
+    void groupConsumesProducedRecord() {
+        samples.consume();
+    }
+
+    @Test
+    void manualCommitSampleCommits() {
+        samples.consumeAndCommit();
+    }
+
+    @Test
+    void concurrentHandlerSampleProcessesRecord() {
+        samples.run();
+    }
+}

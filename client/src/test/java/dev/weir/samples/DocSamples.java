@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.samples;
+
+import com.google.gson.Gson;
+
+import dev.weir.client.ClientException;
+import dev.weir.client.Consumer;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ConsumerRecord;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.Serde;
+import dev.weir.client.TypedTopic;
+import dev.weir.client.WeirClient;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// The programs of `docs/clients.md`, in a package of their own: they see of the client what every
+/// program sees.
+public final class DocSamples {
+
+    /// What is ordered.
+    public record Order(String item, int pieces) {}
+
+    private final TypedTopic<String, String> orders =
+            new TypedTopic<>("orders", Serde.STRING, Serde.STRING);
+    private final Queue<String> bills = new ConcurrentLinkedQueue<>();
+    private final WeirClient client;
+    private volatile boolean isStopped;
+
+    /// A tour of a cluster that has the topic `orders`.
+    public DocSamples(WeirClient client) {
+        this.client = client;
+    }
+
+    /// What consumers have handled, as `KEY: VALUE`.
+    public List<String> bills() {
+        return List.copyOf(bills);
+    }
+
+    /// Produces one record.
+    public void produce() {
+        var orders = new TypedTopic<>("orders", Serde.STRING, Serde.STRING);
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(orders.record("customer-7", "2 lock gates"))
+                    .thenAccept(receipt -> System.out.println("stored at " + receipt.offset()));
+        }
+    }
+
+    /// Produces what may be too large.
+    public void produceLarge(String drawing) {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            try {
+                producer.send(orders.record("customer-7", drawing)).join();
+            } catch (ClientException.RecordTooLarge e) {
+                System.out.println("of " + e.limitBytes() + " bytes at most: " + e.getMessage());
+            } catch (ClientException e) {
+                System.out.println("not taken: " + e.reason()); // UNKNOWN_TOPIC_OR_PARTITION, say
+            } catch (CompletionException e) {
+                System.out.println("not stored, or not known: " + e.getCause().getMessage());
+            }
+        }
+    }
+
+    /// Consumes in a group.
+    public void consume() {
+        try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
+            while (isRunning()) {
+                for (var record : consumer.poll(Duration.ofSeconds(1))) {
+                    bill(orders.key(record), orders.value(record));
+                }
+            }
+        }
+    }
+
+    /// Commits by itself.
+    public void consumeAndCommit() {
+        var config = ConsumerConfig.builder("billing").topics("orders").manualCommit().build();
+        try (var consumer = client.consumer(config)) {
+            while (isRunning()) {
+                var records = consumer.poll(Duration.ofSeconds(1));
+                billTogether(records);
+                consumer.commitSync();
+            }
+        }
+    }
+
+    /// Consumes until the process is told to end.
+    public void consumeUntilTheProcessEnds() {
+        try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
+            stopWithTheProcess(consumer);
+            while (isRunning()) {
+                billTogether(consumer.poll(Duration.ofSeconds(1)));
+                commit(consumer);
+            }
+        }
+    }
+
+    private void stopWithTheProcess(Consumer consumer) {
+        var reading = Thread.currentThread();
+        var stop =
+                new Thread(
+                        () -> {
+                            isStopped = true; // volatile, what isRunning() looks at
+                            consumer.wakeup();
+                            try {
+                                reading.join();
+                            } catch (InterruptedException e) {
+                                Thread.currentThread().interrupt();
+                            }
+                        });
+        Runtime.getRuntime().addShutdownHook(stop);
+    }
+
+    /// Has many partitions handled at a time.
+    public void run() {
+        try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
+            consumer.run(
+                    records -> {
+                        billTogether(records);
+                        stopIfDone(consumer);
+                    },
+                    16);
+        }
+    }
+
+    /// A type of one's own.
+    public static Serde<Order> json() {
+        var gson = new Gson();
+        var orders =
+                Serde.of(
+                        order -> Serde.STRING.serialize(gson.toJson(order)),
+                        json -> gson.fromJson(Serde.STRING.deserialize(json), Order.class));
+        return orders;
+    }
+
+    private static void commit(Consumer consumer) {
+        try {
+            consumer.commitSync();
+        } catch (ClientException e) {
+            switch (e.reason()) {
+                case "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER" ->
+                        System.out.println("others go on with these: " + e.getMessage());
+                default -> throw e;
+            }
+        }
+    }
+
+    private boolean isRunning() {
+        return !isStopped && bills.isEmpty();
+    }
+
+    private void stopIfDone(Consumer consumer) {
+        if (!isRunning()) {
+            consumer.wakeup();
+        }
+    }
+
+    private void billTogether(List<ConsumerRecord> records) {
+        records.forEach(record -> bill(orders.key(record), orders.value(record)));
+    }
+
+    private void bill(String customer, String order) {
+        bills.add(customer + ": " + order);
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteOrder;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Nodes whose calls at files fail or hang when a test says so, by a library that is loaded into
+/// them: `faulty_disk.c`. Needs a C compiler as `cc`, and fails without.
+///
+/// **Threading:** one thread.
+final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
+
+    private static final int PAGE_BYTES = 4096;
+    private static final int HITS_OFFSET = 4088;
+
+    /// What goes wrong.
+    ///
+    /// @param calls names of calls, with commas between; `write` is every call that writes
+    /// @param error an errno by its name, `SHORT` for writes that write half, `HANG`, or `SLOW` for
+    ///   0.7 s per call, one call at a time
+    /// @param times how often; 0 for always
+    /// @param files a pattern for whole paths, whose `*` matches slashes too
+    record Fault(String calls, String error, int times, String files) {}
+
+    private final Path library;
+    private final Map<Integer, Path> controls = new HashMap<>();
+    private final Map<Integer, MappedByteBuffer> pages = new HashMap<>();
+
+    private DiskFaultInjector(Path library) {
+        this.library = library;
+    }
+
+    /// Compiles the library.
+    static DiskFaultInjector compile(Path directory, int nodes) {
+        var source = Path.of("src/test/resources/faulty_disk.c").toAbsolutePath().toString();
+        var library = directory.resolve("faulty_disk.so");
+        try {
+            ShellCommand.run(
+                    "cc", "-shared", "-fPIC", "-O1", "-o", library.toString(), source, "-ldl");
+        } catch (UncheckedIOException e) {
+            throw new AssertionError("these tests need a C compiler as cc in PATH", e);
+        }
+        var disks = new DiskFaultInjector(library);
+        for (var node = 1; node <= nodes; node++) {
+            disks.addControl(node, directory.resolve("fault-" + node));
+        }
+        return disks;
+    }
+
+    private void addControl(int node, Path file) {
+        try {
+            Files.write(file, new byte[PAGE_BYTES]);
+            try (var channel =
+                    FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+                var page = channel.map(FileChannel.MapMode.READ_WRITE, 0, PAGE_BYTES);
+                page.order(ByteOrder.nativeOrder());
+                controls.put(node, file);
+                pages.put(node, page);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public String host(int node) {
+        return ProcessCluster.LOOPBACK.host(node);
+    }
+
+    @Override
+    public List<String> commandPrefix(int node) {
+        return List.of("env", "LD_PRELOAD=" + library, "FAULTY_DISK_CONTROL=" + controls.get(node));
+    }
+
+    @Override
+    public String extraConfig(int node) {
+        return "";
+    }
+
+    /// From now on a node's calls fail.
+    void inject(int node, Fault fault) {
+        clear(node);
+        var page = pages.get(node);
+        var rule = "%s %s %d %s\0".formatted(fault.calls, fault.error, fault.times, fault.files);
+        page.put(1, rule.getBytes(UTF_8));
+        page.putLong(HITS_OFFSET, 0);
+        page.force();
+        page.put(0, (byte) '1');
+    }
+
+    /// No call fails any more, and what hung goes on.
+    void clear(int node) {
+        pages.get(node).put(0, (byte) 0);
+        pages.get(node).force();
+    }
+
+    /// How many calls met the last fault.
+    long hits(int node) {
+        return pages.get(node).getLong(HITS_OFFSET);
+    }
+}

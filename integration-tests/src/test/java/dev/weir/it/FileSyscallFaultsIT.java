@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ClientException;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+import dev.weir.it.DiskFaultInjector.Fault;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+
+/// One node of three whose calls at files fail or hang, while clients write: the others go on,
+/// nothing is lost, and the node says what was wrong.
+@Tag("faults")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class FileSyscallFaultsIT {
+
+    private static final int PARTITIONS = 3;
+
+    /// How long no partition may be without acknowledgements.
+    private static final long MAX_GAP_MS = 5_000;
+
+    private static final String LOGS = "*/data/*-*-*-*-*/*.log";
+    private static final String METADATA = "*/data/metadata/*log*";
+
+    private DiskFaultInjector disks;
+    private ProcessCluster cluster;
+    private WeirClient client;
+    private int topics;
+
+    @BeforeAll
+    void startCluster(@TempDir Path directory) {
+        disks = DiskFaultInjector.compile(directory, 3);
+        cluster = ProcessCluster.start(directory, 3, disks);
+        client = cluster.connect();
+    }
+
+    @AfterAll
+    void stopCluster() {
+        client.close();
+        cluster.close();
+    }
+
+    /// Whatever it is for, one error ends the use of a directory: the disk cannot be believed.
+    @ParameterizedTest
+    @CsvSource({
+        "fdatasync, EIO, " + LOGS,
+        "write, EIO, " + LOGS,
+        "fsync, EIO, */data/*-*-*-*-*-?",
+        "fsync, EIO, */data",
+        "write, EIO, */data/*checkpoint*",
+        "'fsync,fdatasync', EIO, */data/*checkpoint*",
+        "fdatasync, ENOSPC, " + LOGS
+    })
+    void dataDirectoryErrorTakesItOfflineAndWritesContinue(String calls, String error, String files)
+            throws IOException {
+        var node = nonController();
+        var topic = createTopic();
+        try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+            var logPosition = node.logText().length();
+            injectAndAwaitIsrShrink(node, new Fault(calls, error, 1, files), topic, load);
+
+            assertThat(cluster.run("explain", "partition", topic, "0").outText())
+                    .contains(
+                            "node %d does not use the directory of its copy: it had an I/O error"
+                                    .formatted(node.id()));
+            assertThat(errors(node, logPosition))
+                    .filteredOn(line -> line.contains("I/O error ended the use of"))
+                    .singleElement()
+                    .asString()
+                    .contains(errnoMessage(error));
+            assertThat(node.terminate()).isZero();
+            var failed = node.dataDir().resolve("failed");
+            assertThat(failed).content().contains(errnoMessage(error));
+            Files.delete(failed);
+            restartAndFinish(node, topic, load);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "write, EIO, true",
+        "'fsync,fdatasync', EIO, true",
+        "'fsync,fdatasync', EIO, false",
+        "write, ENOSPC, true",
+        "'fsync,fdatasync', ENOSPC, true"
+    })
+    void metadataLogErrorHaltsNodeAndWritesContinue(
+            String calls, String error, boolean onController) {
+        var node = onController ? cluster.node(cluster.controller(client)) : nonController();
+        var topic = createTopic();
+        try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+            var logPosition = node.logText().length();
+            injectAndAwaitIsrShrink(node, new Fault(calls, error, 1, METADATA), topic, load);
+
+            assertThat(node.awaitExit()).isPositive();
+            assertThat(errors(node, logPosition))
+                    .filteredOn(line -> line.contains("halting: "))
+                    .singleElement()
+                    .asString()
+                    .contains("the metadata log failed", errnoMessage(error));
+            restartAndFinish(node, topic, load);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void nodeWithHungFlushesLeavesIsrAndRejoinsAfterRecovery(boolean onController) {
+        var node = onController ? cluster.node(cluster.controller(client)) : nonController();
+        var topic = createTopic();
+        // The clients start at the faulty node, whose metadata will be stale.
+        var faultyFirst = ConnectionConfig.of(node.address() + "," + cluster.bootstrap());
+        try (var load = VerifiableWorkload.start(topic, PARTITIONS, faultyFirst)) {
+            injectAndAwaitIsrShrink(
+                    node, new Fault("fsync,fdatasync", "HANG", 0, "*/data/*"), topic, load);
+            disks.clear(node.id());
+            finish(topic, load);
+        }
+    }
+
+    /// The system may write less than it was asked to, without an error.
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void shortWritesCauseNoErrors(boolean onController) {
+        var node = onController ? cluster.node(cluster.controller(client)) : nonController();
+        var topic = createTopic();
+        try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+            var logPosition = node.logText().length();
+            disks.inject(node.id(), new Fault("write", "SHORT", 0, "*/data/*"));
+            cluster.createTopic(client, topic + "-more", PARTITIONS);
+            load.awaitMore(500);
+            assertThat(disks.hits(node.id())).isGreaterThan(100);
+            disks.clear(node.id());
+            finish(topic, load);
+            assertThat(errors(node, logPosition)).isEmpty();
+        }
+    }
+
+    private ClusterNodeProcess nonController() {
+        return cluster.node(cluster.controller(client) % 3 + 1);
+    }
+
+    private String createTopic() {
+        cluster.awaitServing(client);
+        var topic = "topic-" + topics++;
+        cluster.createTopic(client, topic, PARTITIONS);
+        return topic;
+    }
+
+    /// Comes back when the fault has landed and the others write without the node.
+    private void injectAndAwaitIsrShrink(
+            ClusterNodeProcess node, Fault fault, String topic, VerifiableWorkload load) {
+        load.awaitMore(100);
+        load.takeLongestPartitionGapMs();
+        disks.inject(node.id(), fault);
+        writeThroughOtherNode(node, topic + "-more");
+        AwaitCondition.until("a call that met " + fault, () -> disks.hits(node.id()) > 0);
+        // A node whose metadata log hangs keeps reporting the old ISR.
+        try (var other = WeirClient.connect(cluster.node(node.id() % 3 + 1).address())) {
+            AwaitCondition.until(
+                    "partitions without node " + node.id(),
+                    () ->
+                            ProcessCluster.partitions(other, topic).stream()
+                                    .noneMatch(partition -> partition.isr().contains(node.id())));
+        }
+        load.awaitMore(200);
+    }
+
+    /// A new topic is written to the metadata, and its first record to new directories. Through
+    /// another node: one that hangs keeps its callers waiting until they give up.
+    private void writeThroughOtherNode(ClusterNodeProcess faulty, String topic) {
+        var node = cluster.node(faulty.id() % 3 + 1);
+        try (var other = WeirClient.connect(node.address());
+                var producer = other.producer(ProducerConfig.DEFAULT)) {
+            other.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
+            producer.send(ProducerRecord.of(topic, null, new byte[1])).join();
+        } catch (ClientException | CompletionException e) {
+            // One node less, or the controller's end, may refuse the topic or leave it open.
+        }
+    }
+
+    private void restartAndFinish(ClusterNodeProcess node, String topic, VerifiableWorkload load) {
+        disks.clear(node.id());
+        cluster.restart(node.id());
+        finish(topic, load);
+    }
+
+    private void finish(String topic, VerifiableWorkload load) {
+        cluster.awaitInSync(client, topic);
+        load.awaitMore(100);
+        load.stopAndVerify();
+        var gapMs = load.takeLongestPartitionGapMs();
+        System.out.println(topic + ": longest gap " + gapMs + " ms");
+        assertThat(gapMs).isLessThan(MAX_GAP_MS);
+    }
+
+    private static List<String> errors(ClusterNodeProcess node, int from) {
+        return node.logText().substring(from).lines().filter(l -> l.contains(" ERROR ")).toList();
+    }
+
+    private static String errnoMessage(String error) {
+        return error.equals("EIO") ? "Input/output error" : "No space left on device";
+    }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+
+/// Consumer groups while processes die. `-Dgroup.storms=50 -Dgroup.seed=7` kills more, in another
+/// order; `-Djunit.jupiter.execution.timeout.mode=disabled` lets it take as long as that needs.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class GroupFailoverIT {
+
+    private static final int PARTITIONS = 12;
+
+    private ProcessCluster cluster;
+    private WeirClient client;
+
+    @BeforeAll
+    void startCluster(@TempDir Path directory) {
+        cluster = ProcessCluster.start(directory, 3);
+        client = cluster.connect();
+    }
+
+    @AfterAll
+    void stopCluster() {
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    void noRecordOrCommitIsLostWhileNodesAndMembersAreKilled() throws InterruptedException {
+        // Given members that read what is produced all the time
+        var storms = Integer.getInteger("group.storms", 1);
+        var random = new Random(Long.getLong("group.seed", 1));
+        cluster.createTopic(client, "storm", PARTITIONS);
+        var sent = ConcurrentHashMap.<String>newKeySet();
+        var isStopped = new AtomicBoolean();
+        var producer = Thread.ofPlatform().start(() -> produce("storm", sent, isStopped));
+        try (var _ = VerifiableWorkload.startInBackground(cluster, client);
+                var members = new ConsumerGroupHarness(cluster.connection(), "stormy", "storm")) {
+            var member = members.join();
+            members.join();
+            members.join();
+            AwaitCondition.until("every partition is read", () -> members.owned() == PARTITIONS);
+
+            // When nodes die one after the other, and members beside them
+            for (int i = 0; i < storms; i++) {
+                int victim = 1 + random.nextInt(3);
+                cluster.node(victim).kill();
+                if (random.nextBoolean()) {
+                    member.crash();
+                    member = members.join();
+                }
+                awaitMore(members.seen(), 200);
+                cluster.restart(victim);
+                cluster.awaitInSync(client, "storm");
+            }
+            isStopped.set(true);
+            producer.join();
+
+            // Then
+            AwaitCondition.until(
+                    "all that was acknowledged is read", () -> members.seen().containsAll(sent));
+            members.assertNoViolations();
+        }
+        assertThat(sent).hasSizeGreaterThan(200);
+    }
+
+    private static void awaitMore(Set<String> seen, int count) {
+        int target = seen.size() + count;
+        AwaitCondition.until("%d more records".formatted(count), () -> seen.size() >= target);
+    }
+
+    private void produce(String topic, Set<String> sent, AtomicBoolean isStopped) {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            for (int i = 0; !isStopped.get(); i++) {
+                var value = "v" + i;
+                var bytes = value.getBytes(StandardCharsets.UTF_8);
+                producer.send(
+                        ProducerRecord.of(topic, bytes, bytes),
+                        (receipt, _) -> {
+                            if (receipt != null) {
+                                sent.add(value);
+                            }
+                        });
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
+    }
+
+    @Test
+    void partitionsOfCrashedMemberAreReassignedPromptly() {
+        cluster.createTopic(client, "moment", PARTITIONS);
+        try (var members = new ConsumerGroupHarness(cluster.connection(), "momentary", "moment")) {
+            var first = members.join();
+            var second = members.join();
+            AwaitCondition.until(
+                    "the members share",
+                    () ->
+                            members.ownedBy(first) == PARTITIONS / 2
+                                    && members.ownedBy(second) == PARTITIONS / 2);
+
+            first.crash();
+
+            AwaitCondition.until("the other has all", () -> members.ownedBy(second) == PARTITIONS);
+            members.assertNoViolations();
+        }
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/// A real Chromium without a window, driven by the W3C's WebDriver protocol: the few calls of it
+/// that are needed here are less than a library with twenty others below it. One thread.
+final class HeadlessBrowser implements AutoCloseable {
+
+    private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final Process driver;
+    private final String session;
+
+    private HeadlessBrowser(Process driver, int port) {
+        this.driver = driver;
+        var options = new JsonObject();
+        var arguments = new JsonArray();
+        List.of(
+                        "--headless=new",
+                        "--no-sandbox",
+                        "--disable-dev-shm-usage",
+                        "--disable-gpu",
+                        "--no-proxy-server",
+                        "--host-resolver-rules=MAP *.example 127.0.0.1")
+                .forEach(arguments::add);
+        options.add("args", arguments);
+        var logs = new JsonObject();
+        logs.addProperty("browser", "ALL");
+        var capabilities = new JsonObject();
+        capabilities.add("goog:chromeOptions", options);
+        capabilities.add("goog:loggingPrefs", logs);
+        // axe-core can take longer than the default of 30 s on a busy machine.
+        var timeouts = new JsonObject();
+        timeouts.addProperty("script", 100_000);
+        capabilities.add("timeouts", timeouts);
+        var always = new JsonObject();
+        always.add("alwaysMatch", capabilities);
+        var request = new JsonObject();
+        request.add("capabilities", always);
+        var base = "http://127.0.0.1:" + port + "/session";
+        var created = call("POST", base, request).getAsJsonObject();
+        this.session = base + "/" + created.get("sessionId").getAsString();
+        resize(1280, 800);
+    }
+
+    /// Starts one; Debian's packages are installed where they are missing.
+    static HeadlessBrowser start() {
+        if (!Files.exists(DRIVER)) {
+            ShellCommand.run("apt-get", "install", "-y", "chromium", "chromium-driver");
+        }
+        int port = ProcessCluster.freePort();
+        try {
+            var driver =
+                    new ProcessBuilder(DRIVER.toString(), "--port=" + port)
+                            .redirectErrorStream(true)
+                            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                            .start();
+            AwaitCondition.until("chromedriver answers", () -> isDriverReady(port));
+            return new HeadlessBrowser(driver, port);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static boolean isDriverReady(int port) {
+        try {
+            URI.create("http://127.0.0.1:" + port + "/status").toURL().openStream().close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    void open(String address) {
+        var request = new JsonObject();
+        request.addProperty("url", address);
+        call("POST", session + "/url", request);
+    }
+
+    void resize(int width, int height) {
+        var parameters = new JsonObject();
+        parameters.addProperty("width", width);
+        parameters.addProperty("height", height);
+        parameters.addProperty("deviceScaleFactor", 1);
+        parameters.addProperty("mobile", false);
+        var request = new JsonObject();
+        request.addProperty("cmd", "Emulation.setDeviceMetricsOverride");
+        request.add("params", parameters);
+        call("POST", session + "/goog/cdp/execute", request);
+    }
+
+    /// What a function's body returns, as text.
+    String run(String script, String... arguments) {
+        return text(script(session + "/execute/sync", script, arguments));
+    }
+
+    /// The same for one that calls its last argument when it is done.
+    String runAsync(String script, String... arguments) {
+        return text(script(session + "/execute/async", script, arguments));
+    }
+
+    private JsonElement script(String address, String script, String... arguments) {
+        var request = new JsonObject();
+        request.addProperty("script", script);
+        var values = new JsonArray();
+        List.of(arguments).forEach(values::add);
+        request.add("args", values);
+        return call("POST", address, request);
+    }
+
+    private static String text(JsonElement value) {
+        return value.isJsonPrimitive() ? value.getAsString() : value.toString();
+    }
+
+    /// What the browser has written to its log since it was last asked.
+    List<String> log() {
+        var request = new JsonObject();
+        request.addProperty("type", "browser");
+        var lines = new ArrayList<String>();
+        call("POST", session + "/se/log", request)
+                .getAsJsonArray()
+                .forEach(line -> lines.add(line.getAsJsonObject().get("message").getAsString()));
+        return lines;
+    }
+
+    void screenshot(Path file) {
+        var encodedImage = call("GET", session + "/screenshot", null).getAsString();
+        try {
+            Files.createDirectories(file.getParent());
+            Files.write(file, Base64.getDecoder().decode(encodedImage));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private JsonElement call(String method, String address, JsonObject body) {
+        var content =
+                body == null
+                        ? HttpRequest.BodyPublishers.noBody()
+                        : HttpRequest.BodyPublishers.ofString(body.toString());
+        try {
+            var response =
+                    http.send(
+                            HttpRequest.newBuilder(URI.create(address))
+                                    .timeout(Duration.ofMinutes(2))
+                                    .method(method, content)
+                                    .build(),
+                            HttpResponse.BodyHandlers.ofString());
+            if (response.statusCode() != 200) {
+                throw new AssertionError(response.body());
+            }
+            return JsonParser.parseString(response.body()).getAsJsonObject().get("value");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            call("DELETE", session, null);
+            driver.destroy();
+            driver.waitFor(10, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            driver.destroyForcibly();
+            http.close();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Three nodes, each with a disk of its own, and one of those disks that hangs or is full.
+@Tag("faults")
+class HungOrFullDiskIT {
+
+    private static final int DISK_MIB = 512;
+    private static final int PARTITIONS = 6;
+    private static final Duration HANG_DURATION = Duration.ofSeconds(15);
+    private static final Duration SETTLE_DURATION = Duration.ofSeconds(12);
+    private static final Duration FULL_DURATION = Duration.ofSeconds(10);
+
+    /// How long no partition may be without acknowledgements.
+    private static final long MAX_GAP_MS = 5_000;
+
+    private static final long MAX_FULL_DISK_GAP_MS = 3_000;
+
+    private static final String SEPARATE_METADATA_DISK = "metadata-elsewhere";
+
+    /// The metadata is not on the disk that hangs.
+    private static final ProcessCluster.NodeEnvironment TWO_DISKS =
+            new ProcessCluster.LoopbackEnvironment() {
+                @Override
+                public String extraConfig(int node) {
+                    return "metadata.dir=metadata";
+                }
+            };
+
+    private final List<LoopDeviceDisk> disks = new ArrayList<>();
+    private ProcessCluster cluster;
+    private WeirClient client;
+
+    @BeforeEach
+    void startCluster(@TempDir Path directory, TestInfo test) {
+        IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> directory.resolve("node-" + id, "data"))
+                .forEach(data -> disks.add(LoopDeviceDisk.mount(data, DISK_MIB)));
+        var environment =
+                test.getTags().contains(SEPARATE_METADATA_DISK)
+                        ? TWO_DISKS
+                        : ProcessCluster.LOOPBACK;
+        cluster = ProcessCluster.start(directory, 3, environment);
+        client = cluster.connect();
+        cluster.createTopic(client, "orders", PARTITIONS);
+        cluster.createTopic(client, "more", PARTITIONS);
+    }
+
+    @AfterEach
+    void stopCluster() {
+        disks.forEach(LoopDeviceDisk::unfreeze);
+        client.close();
+        cluster.close();
+        disks.forEach(LoopDeviceDisk::close);
+    }
+
+    @Test
+    void writesContinueWhenControllerDiskHangs() {
+        assertClusterSurvivesDiskHang(cluster.controller(client));
+    }
+
+    @Test
+    @Tag(SEPARATE_METADATA_DISK)
+    void writesContinueWhenOnlyControllerDataDiskHangs() {
+        assertClusterSurvivesDiskHang(cluster.controller(client));
+    }
+
+    @Test
+    void writesContinueWhenNonControllerDiskHangs() {
+        assertClusterSurvivesDiskHang(cluster.controller(client) % 3 + 1);
+    }
+
+    @Test
+    void writesContinueWhenOneDiskIsFull() throws IOException {
+        var node = cluster.controller(client) % 3 + 1;
+        var disk = disks.get(node - 1);
+        try (var load = VerifiableWorkload.start("orders", PARTITIONS, cluster.connection())) {
+            load.awaitMore(500);
+            load.takeLongestPartitionGapMs();
+
+            // When a disk takes no more records
+            disk.fill();
+            writeUntilRejected(cluster.node(node));
+            runLoadFor(load, FULL_DURATION);
+            var gapMs = load.takeLongestPartitionGapMs();
+
+            // Then the others go on at once, and it comes back by itself
+            System.out.println("the disk of node " + node + " is full: longest gap " + gapMs);
+            assertThat(gapMs).isLessThan(MAX_FULL_DISK_GAP_MS);
+            disk.freeSpace();
+            cluster.awaitInSync(client, "orders");
+            cluster.awaitInSync(client, "more");
+            load.stopAndVerify();
+        }
+    }
+
+    /// Small records go into room that was taken ahead.
+    private void writeUntilRejected(ClusterNodeProcess node) {
+        var value = new byte[900_000];
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            AwaitCondition.until(
+                    "no room on node " + node.id(),
+                    () -> {
+                        for (var i = 0; i < PARTITIONS; i++) {
+                            producer.send(ProducerRecord.of("more", null, value).withPartition(i))
+                                    .join();
+                        }
+                        return node.logText().contains("No room for records");
+                    });
+        }
+    }
+
+    private static void runLoadFor(VerifiableWorkload load, Duration duration) {
+        var deadlineNs = System.nanoTime() + duration.toNanos();
+        while (System.nanoTime() < deadlineNs) {
+            load.awaitMore(PARTITIONS);
+        }
+    }
+
+    private void assertClusterSurvivesDiskHang(int node) {
+        try (var load = VerifiableWorkload.start("orders", PARTITIONS, cluster.connection())) {
+            // A controller that is new does not make way for its node's other work.
+            runLoadFor(load, SETTLE_DURATION);
+            load.takeLongestPartitionGapMs();
+
+            // When a disk hangs, and later goes on
+            disks.get(node - 1).freeze();
+            runLoadFor(load, HANG_DURATION);
+            load.awaitMore(200);
+            var gapMs = load.takeLongestPartitionGapMs();
+            disks.get(node - 1).unfreeze();
+
+            // Then no partition was without acknowledgements for long, and nothing is lost
+            System.out.println("the disk of node " + node + " hung: longest gap " + gapMs + " ms");
+            assertThat(gapMs).isLessThan(MAX_GAP_MS);
+            cluster.awaitInSync(client, "orders");
+            load.awaitMore(200);
+            load.stopAndVerify();
+        }
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.TopicDescription;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/// Three nodes with two disks each, one of which fails under load.
+@Tag("faults")
+class MultipleDisksIT {
+
+    private static final int PARTITIONS = 6;
+    private static final int DISK_MIB = 512;
+
+    /// How long no partition may be without acknowledgements.
+    private static final long MAX_GAP_MS = 5_000;
+
+    private static final ProcessCluster.NodeEnvironment TWO_DISKS =
+            new ProcessCluster.NodeEnvironment() {
+                @Override
+                public String host(int node) {
+                    return ProcessCluster.LOOPBACK.host(node);
+                }
+
+                @Override
+                public List<String> commandPrefix(int node) {
+                    return List.of();
+                }
+
+                @Override
+                public String extraConfig(int node) {
+                    return "data.extra.dirs=more\n";
+                }
+            };
+
+    @Test
+    void failedDiskAffectsOnlyItsPartitionsAndRecoversAfterRepair(@TempDir Path directory) {
+        try (var disk = LoopDeviceDisk.mount(directory.resolve("node-2", "more"), DISK_MIB);
+                var cluster = ProcessCluster.start(directory, 3, TWO_DISKS);
+                var client = cluster.connect()) {
+            cluster.createTopic(client, "orders", PARTITIONS);
+            cluster.awaitInSync(client, "orders");
+            var node = cluster.node(2);
+            try (var load = VerifiableWorkload.start("orders", PARTITIONS, cluster.connection())) {
+                load.awaitMore(500);
+                load.takeLongestPartitionGapMs();
+
+                // When a disk of node 2 fails
+                disk.fail();
+                AwaitCondition.until(
+                        "the node counts on one disk only",
+                        () -> inSync(client.admin().describeTopic("orders"), 2) == PARTITIONS / 2);
+                load.awaitMore(500);
+
+                // Then others lead what was on it, and the node has the rest
+                var gapMs = load.takeLongestPartitionGapMs();
+                System.out.println("a disk of node 2 failed: longest gap " + gapMs + " ms");
+                assertThat(gapMs).isLessThan(MAX_GAP_MS);
+                assertThat(node.isAlive()).isTrue();
+
+                // When the node starts without it, and with it once it is mended
+                node.terminate();
+                node.start();
+                node.awaitReady();
+                AwaitCondition.until(
+                        "the other disk serves",
+                        () -> inSync(client.admin().describeTopic("orders"), 2) == PARTITIONS / 2);
+                node.terminate();
+                disk.remount();
+                node.start();
+                node.awaitReady();
+
+                // Then it has everything again
+                cluster.awaitInSync(client, "orders");
+                load.awaitMore(200);
+                load.stopAndVerify();
+            }
+        }
+    }
+
+    private static long inSync(TopicDescription topic, int node) {
+        return topic.partitions().stream()
+                .filter(partition -> partition.isr().contains(node))
+                .count();
+    }
+}

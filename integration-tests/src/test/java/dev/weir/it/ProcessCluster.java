@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import dev.weir.client.ClusterDescription;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.NewTopic;
+import dev.weir.client.TopicDescription;
+import dev.weir.client.WeirClient;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+
+/// Nodes as an operator sets them up: a file each, `weir format`, `weir server`.
+///
+/// **Threading:** one thread.
+final class ProcessCluster implements AutoCloseable {
+
+    /// Where the search for free ports goes on: what is free may be another node's in a moment.
+    private static final AtomicInteger NEXT_PORT =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
+
+    /// Where nodes run and what their files say besides the usual.
+    interface NodeEnvironment {
+
+        /// A node's address.
+        String host(int node);
+
+        /// Words that start a command there.
+        List<String> commandPrefix(int node);
+
+        /// Further lines of its file.
+        String extraConfig(int node);
+
+        /// The name by which other nodes reach it.
+        default String peerName(int node) {
+            return host(node);
+        }
+    }
+
+    /// Loopback.
+    static final NodeEnvironment LOOPBACK = new LoopbackEnvironment();
+
+    /// Loopback, and whatever else a test wants.
+    static class LoopbackEnvironment implements NodeEnvironment {
+
+        @Override
+        public String host(int node) {
+            return "127.0.0.1";
+        }
+
+        @Override
+        public List<String> commandPrefix(int node) {
+            return List.of();
+        }
+
+        @Override
+        public String extraConfig(int node) {
+            return "";
+        }
+    }
+
+    private final Path directory;
+    private final NodeEnvironment environment;
+    private final TreeMap<Integer, ClusterNodeProcess> nodes = new TreeMap<>();
+    private final TreeMap<Integer, Integer> internalPorts = new TreeMap<>();
+    private final TreeMap<Integer, Integer> quorumPorts = new TreeMap<>();
+    private String clusterId = "";
+
+    private ProcessCluster(Path directory, NodeEnvironment environment) {
+        this.directory = directory;
+        this.environment = environment;
+    }
+
+    /// A cluster of voters that are brokers too, formatted, started, ready.
+    static ProcessCluster start(Path directory, int size) {
+        return start(directory, size, LOOPBACK);
+    }
+
+    static ProcessCluster start(Path directory, int size, NodeEnvironment environment) {
+        var cluster = new ProcessCluster(directory, environment);
+        try {
+            var voters = new ArrayList<String>();
+            for (var id = 1; id <= size; id++) {
+                voters.add(cluster.addVoter(id));
+            }
+            for (var node : cluster.nodes.values()) {
+                append(node.config(), "quorum.voters=" + String.join(",", voters) + "\n");
+            }
+            cluster.nodes.values().forEach(ClusterNodeProcess::start);
+            cluster.nodes.values().forEach(ClusterNodeProcess::awaitReady);
+            return cluster;
+        } catch (RuntimeException | Error e) {
+            cluster.close();
+            throw e;
+        }
+    }
+
+    /// Writes a file, formats.
+    ///
+    /// @return the entry for `quorum.voters`
+    private String addVoter(int id) {
+        var node = writeConfig(id);
+        var formatted =
+                clusterId.isEmpty()
+                        ? node.format("--new-cluster")
+                        : node.format("--cluster-id", clusterId);
+        clusterId = formatted.get("clusterId").getAsString();
+        return formatted.get("voter").getAsString();
+    }
+
+    /// A broker that is no voter, formatted, started, ready.
+    ClusterNodeProcess addBroker(int id) {
+        var node = writeConfig(id);
+        var bootstrap =
+                internalPorts.entrySet().stream()
+                        .filter(entry -> entry.getKey() != id)
+                        .map(entry -> environment.host(entry.getKey()) + ":" + entry.getValue())
+                        .collect(Collectors.joining(","));
+        append(node.config(), "cluster.bootstrap=" + bootstrap + "\n");
+        node.format("--cluster-id", clusterId);
+        node.start();
+        node.awaitReady();
+        return node;
+    }
+
+    private ClusterNodeProcess writeConfig(int id) {
+        var home = directory.resolve("node-" + id);
+        var host = environment.host(id);
+        var port = freePort();
+        quorumPorts.put(id, freePort());
+        internalPorts.put(id, freePort());
+        var config = home.resolve("weir.properties");
+        try {
+            Files.createDirectories(home);
+            Files.writeString(
+                    config,
+                    """
+                    node.id=%1$d
+                    broker.rack=rack-%1$d
+                    data.dir=data
+                    listen.address=%2$s:%3$d
+                    quorum.listen.address=%2$s:%4$d
+                    internal.listen.address=%2$s:%5$d
+                    %6$s
+                    """
+                            .formatted(
+                                    id,
+                                    host,
+                                    port,
+                                    quorumPorts.get(id),
+                                    internalPorts.get(id),
+                                    environment.extraConfig(id)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        var name = environment.peerName(id);
+        if (!name.equals(host)) {
+            append(config, "quorum.advertised.address=" + name + ":" + quorumPorts.get(id) + "\n");
+            append(
+                    config,
+                    "internal.advertised.address=" + name + ":" + internalPorts.get(id) + "\n");
+        }
+        var node = new ClusterNodeProcess(id, host, port, config, environment.commandPrefix(id));
+        nodes.put(id, node);
+        return node;
+    }
+
+    /// Appends to a file, which is created if it does not exist.
+    static void append(Path file, String text) {
+        try {
+            Files.writeString(file, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// A port that is free now, never the same one twice. Below the ranges that the system gives to
+    /// outgoing connections, and a quorum to itself: they could take it before a node does.
+    static int freePort() {
+        while (true) {
+            int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
+            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException _) {
+                // Taken: try the next one.
+            }
+        }
+    }
+
+    String clusterId() {
+        return clusterId;
+    }
+
+    ClusterNodeProcess node(int id) {
+        var node = nodes.get(id);
+        if (node == null) {
+            throw new IllegalArgumentException("no node " + id);
+        }
+        return node;
+    }
+
+    Collection<ClusterNodeProcess> nodes() {
+        return List.copyOf(nodes.values());
+    }
+
+    /// Where a voter talks to the others.
+    String quorumAddress(int id) {
+        return environment.host(id) + ":" + quorumPorts.get(id);
+    }
+
+    /// All nodes' addresses.
+    String bootstrap() {
+        return nodes.values().stream()
+                .map(ClusterNodeProcess::address)
+                .collect(Collectors.joining(","));
+    }
+
+    /// A client that knows all nodes.
+    WeirClient connect() {
+        return WeirClient.connect(connection());
+    }
+
+    /// How a client that knows all nodes connects.
+    ConnectionConfig connection() {
+        return ConnectionConfig.of(bootstrap());
+    }
+
+    /// Runs a client command against this cluster.
+    CliRunner.Result run(String... arguments) {
+        return CliRunner.run(withBootstrap(arguments));
+    }
+
+    String[] withBootstrap(String... arguments) {
+        var all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--bootstrap", bootstrap()));
+        return all.toArray(String[]::new);
+    }
+
+    /// Makes a topic of three replicas a partition and waits until all are in sync, and every node
+    /// knows it.
+    void createTopic(WeirClient client, String topic, int partitions) {
+        client.admin().createTopic(new NewTopic(topic, partitions, 3, Map.of()), false);
+        awaitInSync(client, topic);
+        for (var node : nodes.values()) {
+            if (node.isAlive()) {
+                try (var nodeClient = WeirClient.connect(ConnectionConfig.of(node.address()))) {
+                    AwaitCondition.until(
+                            "node %d knows topic %s".formatted(node.id(), topic),
+                            () -> !partitions(nodeClient, topic).isEmpty());
+                }
+            }
+        }
+    }
+
+    /// Makes topics until one's first partition has such a leader.
+    ///
+    /// @param isLedByController whether the leader is the active controller
+    /// @return the topic's name
+    String createTopicLedBy(WeirClient client, String name, boolean isLedByController) {
+        for (var i = 1; i <= 12; i++) {
+            var topic = name + "-" + i;
+            createTopic(client, topic, 1);
+            if ((leader(client, topic, 0) == controller(client)) == isLedByController) {
+                return topic;
+            }
+        }
+        throw new AssertionError("no topic has the leader that is wanted");
+    }
+
+    /// Waits until every replica of a topic is in sync.
+    void awaitInSync(WeirClient client, String topic) {
+        AwaitCondition.until(
+                "all replicas of " + topic + " in sync",
+                () ->
+                        partitions(client, topic).stream()
+                                .allMatch(
+                                        partition ->
+                                                partition.leader().isPresent()
+                                                        && partition.isr().size()
+                                                                == partition.replicas().size()));
+    }
+
+    /// Waits until every node that runs is registered and unfenced, and a controller is active.
+    void awaitServing(WeirClient client) {
+        var alive =
+                nodes.values().stream()
+                        .filter(ClusterNodeProcess::isAlive)
+                        .map(ClusterNodeProcess::id);
+        var expected = alive.collect(Collectors.toSet());
+        AwaitCondition.until(
+                "nodes " + expected + " unfenced",
+                () -> {
+                    var cluster = client.admin().describeCluster();
+                    return cluster.controllerId().isPresent()
+                            && cluster.brokers().stream()
+                                    .filter(broker -> !broker.isFenced())
+                                    .map(ClusterDescription.Broker::nodeId)
+                                    .collect(Collectors.toSet())
+                                    .equals(expected);
+                });
+    }
+
+    static List<TopicDescription.Partition> partitions(WeirClient client, String topic) {
+        return client.admin().describeTopic(topic).partitions();
+    }
+
+    /// Who leads.
+    int leader(WeirClient client, String topic, int partition) {
+        var leader = new OptionalInt[] {OptionalInt.empty()};
+        AwaitCondition.until(
+                "a leader of " + topic,
+                () -> {
+                    leader[0] = partitions(client, topic).get(partition).leader();
+                    return leader[0].isPresent();
+                });
+        return leader[0].getAsInt();
+    }
+
+    /// The active controller.
+    int controller(WeirClient client) {
+        var controller = new OptionalInt[] {OptionalInt.empty()};
+        AwaitCondition.until(
+                "an active controller",
+                () -> {
+                    controller[0] = client.admin().describeCluster().controllerId();
+                    return controller[0].isPresent();
+                });
+        return controller[0].getAsInt();
+    }
+
+    /// Starts a node that ended, and waits.
+    void restart(int id) {
+        node(id).start();
+        node(id).awaitReady();
+    }
+
+    /// SIGTERM to all, then waits for all.
+    void terminateAll() {
+        nodes.values().forEach(ClusterNodeProcess::signalTerminate);
+        nodes.values().forEach(ClusterNodeProcess::awaitExit);
+    }
+
+    @Override
+    public void close() {
+        for (var node : nodes.values()) {
+            if (node.isAlive()) {
+                node.kill();
+            }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+
+/// A connection that sends Kafka requests of one API to one node, and reads responses only when
+/// asked to. Its receive buffer is small, so unread responses stay in the node's memory.
+final class RawKafkaConnection implements AutoCloseable {
+
+    private final Socket socket = new Socket();
+    private final RequestHeader header;
+
+    RawKafkaConnection(ClusterNodeProcess node, ApiKeys api, int version) throws IOException {
+        header = new RequestHeader(api, (short) version, "socket", 0);
+        socket.setReceiveBufferSize(64 << 10);
+        socket.setSoTimeout(Math.toIntExact(AwaitCondition.DEFAULT_TIMEOUT.toMillis()));
+        socket.connect(new InetSocketAddress(node.host(), node.port()));
+    }
+
+    void send(ApiMessage request) throws IOException {
+        var bytes =
+                RequestUtils.serialize(
+                        header.data(), header.headerVersion(), request, header.apiVersion());
+        var frame = ByteBuffer.allocate(Integer.BYTES + bytes.remaining());
+        socket.getOutputStream().write(frame.putInt(bytes.remaining()).put(bytes).array());
+    }
+
+    <T extends ApiMessage> T receive(Class<T> type) throws IOException {
+        var in = new DataInputStream(socket.getInputStream());
+        var bytes = new byte[in.readInt()];
+        in.readFully(bytes);
+        return type.cast(AbstractResponse.parseResponse(ByteBuffer.wrap(bytes), header).data());
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

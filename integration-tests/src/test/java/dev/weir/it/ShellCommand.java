@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/// Commands of the system.
+final class ShellCommand {
+
+    private ShellCommand() {}
+
+    /// Runs one to its end; it must succeed.
+    ///
+    /// @return what it printed
+    static String run(String... command) {
+        var result = execute(command);
+        assertThat(result.exitCode())
+                .as("%s said: %s", String.join(" ", command), result.output())
+                .isZero();
+        return result.output();
+    }
+
+    /// Runs one to its end, however that is.
+    ///
+    /// @return what it printed
+    static String output(String... command) {
+        return execute(command).output();
+    }
+
+    private record Result(int exitCode, String output) {}
+
+    private static Result execute(String... command) {
+        try {
+            var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+            process.getOutputStream().close();
+            var output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            return new Result(process.waitFor(), output);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError(e);
+        }
+    }
+}

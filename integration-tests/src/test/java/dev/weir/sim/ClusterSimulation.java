@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/// One run of one seed.
+final class ClusterSimulation {
+
+    static final String TOPIC = "topic";
+
+    private final SimulationEngine engine;
+    private final ClusterSimulationPlan plan;
+    private final ClusterCounters counters = new ClusterCounters();
+    private final SimNetwork net;
+    private final ClusterInvariantChecker checker;
+    private final SimMetadataQuorum quorum;
+    private final SimOperator operator;
+    private final CorruptionInjector corruptionInjector;
+    private final UUID clusterId;
+    private final UUID topicId;
+    private final List<SimNode> nodes = new ArrayList<>();
+    private final List<SimProducer> producers = new ArrayList<>();
+    private final List<SimReader> readers = new ArrayList<>();
+
+    /// Runs a seed to its end, or to the first violation.
+    static SimulationResult run(long seed, boolean isTracing) {
+        var simulation = new ClusterSimulation(seed, isTracing);
+        return simulation.run(seed);
+    }
+
+    private ClusterSimulation(long seed, boolean isTracing) {
+        engine = new SimulationEngine(seed, isTracing);
+        plan = ClusterSimulationPlan.random(engine);
+        net = new SimNetwork(engine, plan, counters);
+        checker = new ClusterInvariantChecker(this);
+        quorum = new SimMetadataQuorum(engine, net, plan, counters, checker);
+        operator = new SimOperator(this);
+        corruptionInjector = new CorruptionInjector(this);
+        clusterId = uuid();
+        topicId = uuid();
+        for (int id = 1; id <= plan.nodes(); id++) {
+            var node = new SimNode(this, id, id <= ClusterSimulationPlan.VOTERS);
+            nodes.add(node);
+            if (node.voter() != null) {
+                quorum.add(node.voter());
+            }
+        }
+    }
+
+    private SimulationResult run(long seed) {
+        quorum.onCommitted(checker::onMetadataCommitted);
+        quorum.start();
+        for (var node : nodes) {
+            engine.schedule(engine.nextInt(300), "start", node::start);
+        }
+        operator.start();
+        new ClusterFaultInjector(this).start();
+        new SimRecordDeleter(this).start();
+        corruptionInjector.start();
+        var staleDisks = new StaleDiskInjector(this);
+        staleDisks.start();
+        addClients();
+        try {
+            while (checker.violation() == null && engine.step(ClusterSimulationPlan.END_MS)) {
+                checker.afterEachEvent();
+            }
+            if (checker.violation() == null) {
+                checker.checkFinalState();
+            }
+            if (checker.violation() == null) {
+                HungNodePhase.run(this);
+            }
+            if (checker.violation() == null) {
+                staleDisks.finish();
+            }
+            if (checker.violation() == null) {
+                DuplicateNodePhase.run(this);
+            }
+        } catch (RuntimeException | Error e) {
+            checker.onUnexpectedException("simulation", e);
+        }
+        var trace = new ArrayList<String>();
+        engine.traceTail().forEach(trace::add);
+        return new SimulationResult(
+                seed,
+                checker.violation(),
+                engine.nowMs(),
+                engine.events(),
+                engine.hash(),
+                counters,
+                plan.toString(),
+                trace);
+    }
+
+    private void addClients() {
+        int producerCount = engine.pick(2, 3);
+        for (int i = 0; i < producerCount; i++) {
+            var producer = new SimProducer(this, plan.partitions(), engine.pick(80, 140, 200));
+            producers.add(producer);
+            engine.schedule(1_000, "producer", producer::start);
+        }
+        for (int partition = 0; partition < plan.partitions(); partition++) {
+            for (int i = 0; i < 2; i++) {
+                var reader = new SimReader(this, partition, engine.pick(80, 160));
+                readers.add(reader);
+                engine.schedule(1_000, "reader", reader::start);
+            }
+        }
+    }
+
+    SimulationEngine engine() {
+        return engine;
+    }
+
+    ClusterSimulationPlan plan() {
+        return plan;
+    }
+
+    ClusterCounters counters() {
+        return counters;
+    }
+
+    SimNetwork net() {
+        return net;
+    }
+
+    ClusterInvariantChecker checker() {
+        return checker;
+    }
+
+    SimOperator operator() {
+        return operator;
+    }
+
+    CorruptionInjector corruptionInjector() {
+        return corruptionInjector;
+    }
+
+    SimMetadataQuorum quorum() {
+        return quorum;
+    }
+
+    UUID clusterId() {
+        return clusterId;
+    }
+
+    UUID topicId() {
+        return topicId;
+    }
+
+    List<SimNode> nodes() {
+        return nodes;
+    }
+
+    List<SimProducer> producers() {
+        return producers;
+    }
+
+    List<SimReader> readers() {
+        return readers;
+    }
+
+    SimNode node(int id) {
+        return nodes.get(id - 1);
+    }
+
+    UUID uuid() {
+        return new UUID(engine.random.nextLong(), engine.random.nextLong());
+    }
+
+    TopicIdPartition partition(int partition) {
+        return new TopicIdPartition(topicId, partition);
+    }
+
+    long wallMs() {
+        return 1_700_000_000_000L + engine.nowMs();
+    }
+
+    ControllerSettings controllerSettings() {
+        var base = ControllerSettings.DEFAULT;
+        return new ControllerSettings(
+                plan.sessionMs(),
+                50,
+                base.reactivateDelayMs(),
+                base.maxInFlightBatches(),
+                base.maxInFlightBytes(),
+                base.maxWaitingCommands(),
+                base.defaultPartitions(),
+                base.maxPartitionsPerBatch(),
+                base.maxReplicasPerBroker());
+    }
+
+    /// Who leads a partition, as an image has it.
+    ///
+    /// @param node 0 for nobody
+    record Leader(int node, int epoch) {}
+
+    /// Leaders by partition. Empty without the topic.
+    List<Leader> leaders(ClusterImage image) {
+        var leaders = new ArrayList<Leader>();
+        image.topics()
+                .topic(topicId)
+                .ifPresent(
+                        topic ->
+                                topic.partitions()
+                                        .forEach(
+                                                state ->
+                                                        leaders.add(
+                                                                new Leader(
+                                                                        state.leader().orElse(0),
+                                                                        state.leaderEpoch()))));
+        return leaders;
+    }
+
+    /// Where a reader that was sent away turns to: the leader by somebody's image, or anyone.
+    int anyLeader(int partition, int excludedNode) {
+        var broker = node(1 + engine.nextInt(plan.nodes())).broker();
+        if (broker != null) {
+            var leaders = leaders(broker.followed());
+            if (partition < leaders.size() && leaders.get(partition).node() > 0) {
+                return leaders.get(partition).node();
+            }
+        }
+        return 1 + (excludedNode + engine.nextInt(plan.nodes() - 1)) % plan.nodes();
+    }
+
+    /// A client's question, which may never arrive.
+    void sendRequest(SimNode node, String label, Consumer<SimBroker> request) {
+        if (net.isBlocked(SimNetwork.CLIENTS, node.id()) || !node.isUp()) {
+            return;
+        }
+        engine.scheduleOn(
+                node,
+                net.delayMs(SimNetwork.CLIENTS, node.id(), SimNetwork.LANE_CLIENT),
+                label,
+                () -> {
+                    var broker = node.broker();
+                    if (broker != null && broker.isServing()) {
+                        request.accept(broker);
+                    }
+                });
+    }
+
+    /// A node's answer to a client, which may never arrive.
+    void sendResponse(SimNode node, String label, Runnable arrival) {
+        if (!net.isBlocked(node.id(), SimNetwork.CLIENTS) && !node.isDying()) {
+            engine.schedule(
+                    net.delayMs(node.id(), SimNetwork.CLIENTS, SimNetwork.LANE_CLIENT),
+                    label,
+                    arrival);
+        }
+    }
+
+    /// A process died: whoever was connected to it hears of it, if the network lets him.
+    void onConnectionsLost(SimNode node, @Nullable SimBroker last) {
+        if (last != null) {
+            last.session().onProcessDied();
+        }
+        for (var other : nodes) {
+            if (other != node && other.isUp()) {
+                for (var lane : dev.weir.replica.core.ReplicationLane.values()) {
+                    SimReplicaLinks.notify(this, other, node.id(), lane, engine.nextInt(40));
+                }
+            }
+        }
+        for (var producer : producers) {
+            for (var stream : producer.streams()) {
+                if (stream.node() == node) {
+                    var isReachable = net.isOpen(SimNetwork.CLIENTS, node.id());
+                    stream.breakAfter(
+                            isReachable ? 1 + engine.nextInt(30) : 800, "connection reset");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.log.checkpoint.OffsetCheckpoint;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.BatchValidator;
+import dev.weir.record.RecordBatch;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/// Disks that change bits of committed records which they have held for a while, in sealed segments
+/// and in heads, of leaders and of followers; never so that no good copy is left.
+///
+/// Where it is a seed's turn, its nodes also look for damage, mend it, and tell the controller.
+///
+/// What it draws is drawn aside, so that the other seeds stay as they were.
+final class CorruptionInjector {
+
+    /// One seed in so many.
+    private static final int ONE_IN_SEEDS = 8;
+
+    private static final int MAX_FLIPS = 3;
+
+    /// @param before the byte as it was written
+    private record Flip(SimNode node, Path file, int position, byte before) {}
+
+    private record BatchLocation(Path file, int position, int sizeBytes) {}
+
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
+    private final SplittableRandom random;
+    private final boolean isEnabled;
+    private final List<Flip> flips = new ArrayList<>();
+
+    CorruptionInjector(ClusterSimulation simulation) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+        this.random = engine.independentRandom(7);
+        this.isEnabled = random.nextInt(ONE_IN_SEEDS) == 0 && simulation.plan().minInsync() > 1;
+    }
+
+    /// Whether it is this seed's turn.
+    boolean isEnabled() {
+        return isEnabled;
+    }
+
+    void start() {
+        if (isEnabled) {
+            engine.schedule(3_000 + random.nextInt(3_000), "rot", this::injectCorruption);
+        }
+    }
+
+    private void injectCorruption() {
+        if (!simulation.net().isFaulty()) {
+            return;
+        }
+        engine.schedule(200 + random.nextInt(2_000), "rot", this::injectCorruption);
+        var node = simulation.node(1 + random.nextInt(simulation.plan().nodes()));
+        int partition = random.nextInt(simulation.plan().partitions());
+        if (isCorrupt(node) || !simulation.checker().mayCorrupt(node, partition)) {
+            return;
+        }
+        var locations = batchLocations(node, partition);
+        if (locations.isEmpty()) {
+            return;
+        }
+        var isActiveSegment = random.nextInt(2) == 0;
+        if (isActiveSegment) {
+            var last = locations.getLast().file();
+            locations.removeIf(location -> !location.file().equals(last));
+            simulation.counters().corruptedActiveSegments++;
+        }
+        for (int i = random.nextInt(MAX_FLIPS); i >= 0; i--) {
+            flip(node, locations.get(random.nextInt(locations.size())));
+        }
+        if (random.nextInt(4) < (isActiveSegment ? 3 : 1)) {
+            // Before anybody else meets it.
+            engine.schedule(random.nextInt(200), "restart", () -> restart(node));
+        }
+    }
+
+    private void restart(SimNode node) {
+        if (simulation.net().isFaulty()) {
+            node.crash();
+            engine.schedule(random.nextInt(500), "start", node::start);
+        }
+    }
+
+    private void flip(SimNode node, BatchLocation location) {
+        int position = location.position() + random.nextInt(location.sizeBytes());
+        var before = byteAt(node, location.file(), position);
+        int bit = random.nextInt(Byte.SIZE);
+        if (node.disk().corrupt(location.file(), position, 1 << bit)) {
+            simulation.counters().flippedBits++;
+            engine.trace(
+                    "node %d: bit %d of byte %d of %s changes (batch at %d, %d bytes)"
+                            .formatted(
+                                    node.id(),
+                                    bit,
+                                    position,
+                                    SimNodeStorage.PATH.relativize(location.file()),
+                                    location.position(),
+                                    location.sizeBytes()));
+            flips.add(new Flip(node, location.file(), position, before));
+        }
+    }
+
+    /// Where batches lie that others have too.
+    private List<BatchLocation> batchLocations(SimNode node, int partition) {
+        var locations = new ArrayList<BatchLocation>();
+        var disk = node.disk();
+        var directory =
+                SimNodeStorage.PATH.resolve(simulation.partition(partition).directoryName());
+        if (!disk.isDirectory(directory)) {
+            return locations;
+        }
+        long recoveryPoint =
+                OffsetCheckpoint.recoveryPoints(disk, SimNodeStorage.PATH)
+                        .read()
+                        .orEmpty()
+                        .getOrDefault(simulation.partition(partition), 0L);
+        for (var path : disk.list(directory)) {
+            if (SegmentFileNames.offsetIn(path.getFileName() + "", SegmentFileNames.LOG)
+                    .isEmpty()) {
+                continue;
+            }
+            var bytes = bytes(node, path);
+            for (int at = 0;
+                    BatchValidator.checkStored(bytes, at, bytes.limit() - at)
+                            instanceof BatchValidationResult.Valid(RecordBatch batch);
+                    at += batch.sizeBytes()) {
+                // What lies above was written just now.
+                if (batch.nextOffset() <= recoveryPoint
+                        && simulation.checker().isHeldElsewhere(node, partition, batch)) {
+                    locations.add(new BatchLocation(path, at, batch.sizeBytes()));
+                }
+            }
+        }
+        return locations;
+    }
+
+    private static ByteBuffer bytes(SimNode node, Path path) {
+        try (DiskFile file = node.disk().open(path)) {
+            var bytes = ByteBuffer.allocate(Math.toIntExact(file.sizeBytes()));
+            file.read(0, bytes);
+            return bytes.flip();
+        }
+    }
+
+    private static byte byteAt(SimNode node, Path path, int position) {
+        try (DiskFile file = node.disk().open(path)) {
+            var one = ByteBuffer.allocate(1);
+            file.read(position, one);
+            return one.get(0);
+        }
+    }
+
+    /// Whether a node's disk may still have something that it changed. One that was mended may be
+    /// put back as it was before that.
+    boolean isCorrupt(int nodeId) {
+        return isCorrupt(simulation.node(nodeId));
+    }
+
+    private boolean isCorrupt(SimNode node) {
+        for (var flip : flips) {
+            if (flip.node() == node && isStillCorrupt(flip)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Looks at what a node has written just now, as if its disk had not changed anything: of the
+    /// same head something older may be damaged, and nothing behind it is found before it is
+    /// mended.
+    ///
+    /// @param action told whether the disk had
+    void runWithoutCorruption(int nodeId, Consumer<Boolean> action) {
+        var reverts = new ArrayList<Runnable>();
+        for (var flip : flips) {
+            if (flip.node().id() == nodeId && isStillCorrupt(flip)) {
+                int mask = byteAt(flip.node(), flip.file(), flip.position()) ^ flip.before();
+                Runnable change =
+                        () -> flip.node().disk().corruptCache(flip.file(), flip.position(), mask);
+                change.run();
+                reverts.addFirst(change);
+            }
+        }
+        action.accept(!reverts.isEmpty());
+        reverts.forEach(Runnable::run);
+    }
+
+    /// The segment files of a node in which something is still changed.
+    List<Path> corruptFiles(SimNode node) {
+        return flips.stream()
+                .filter(flip -> flip.node() == node && isStillCorrupt(flip))
+                .map(Flip::file)
+                .distinct()
+                .toList();
+    }
+
+    private static boolean isStillCorrupt(Flip flip) {
+        var disk = flip.node().disk();
+        if (!disk.exists(flip.file())) {
+            return false;
+        }
+        try (DiskFile file = disk.open(flip.file())) {
+            var one = ByteBuffer.allocate(1);
+            return file.sizeBytes() > flip.position()
+                    && file.read(flip.position(), one) == 1
+                    && one.get(0) != flip.before();
+        }
+    }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+import javax.tools.DiagnosticCollector;
+import javax.tools.FileObject;
+import javax.tools.ForwardingJavaFileManager;
+import javax.tools.JavaFileManager;
+import javax.tools.JavaFileObject;
+import javax.tools.SimpleJavaFileObject;
+import javax.tools.ToolProvider;
+
+/// All of Weir, the simulator included, with one source changed: compiled in memory, loaded anew
+/// beside the real one.
+final class MutatedClassLoader extends ClassLoader {
+
+    private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
+    private static final String WEIR_PACKAGE = "dev.weir.";
+    private static final Map<String, byte[]> ORIGINAL_CLASSES = new ConcurrentHashMap<>();
+
+    private final Map<String, byte[]> mutatedClasses;
+
+    private MutatedClassLoader(Map<String, byte[]> mutatedClasses) {
+        super(MutatedClassLoader.class.getClassLoader());
+        this.mutatedClasses = mutatedClasses;
+    }
+
+    /// Patches and compiles.
+    ///
+    /// @throws IllegalStateException if the text does not stand in the source exactly once, or what
+    ///   comes out does not compile
+    static MutatedClassLoader of(Mutation mutation) {
+        var source = root().resolve(mutation.file());
+        try {
+            var text = Files.readString(source);
+            var matches = ignoringWhitespace(mutation.original()).matcher(text).results().toList();
+            if (matches.size() != 1) {
+                throw new IllegalStateException(
+                        "Mutation '%s' matches %d places in %s, expected 1"
+                                .formatted(mutation.name(), matches.size(), mutation.file()));
+            }
+            var match = matches.getFirst();
+            var patched =
+                    text.substring(0, match.start())
+                            + mutation.replacement()
+                            + text.substring(match.end());
+            return new MutatedClassLoader(compile(mutation, patched));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Returns a pattern that matches the code however the formatter has wrapped it.
+    private static Pattern ignoringWhitespace(String code) {
+        return Pattern.compile(
+                TOKEN.matcher(code)
+                        .results()
+                        .map(token -> Pattern.quote(token.group()))
+                        .collect(Collectors.joining("\\s*")));
+    }
+
+    private static Path root() {
+        var configured = System.getProperty("sim.root");
+        var directory = Path.of(configured == null ? "" : configured).toAbsolutePath();
+        while (!Files.isDirectory(directory.resolve("broker-node"))) {
+            directory = directory.getParent();
+            if (directory == null) {
+                throw new IllegalStateException("not below the root of the repository");
+            }
+        }
+        return directory;
+    }
+
+    private static Map<String, byte[]> compile(Mutation mutation, String text) {
+        var compiler = ToolProvider.getSystemJavaCompiler();
+        var problems = new DiagnosticCollector<JavaFileObject>();
+        var classes = new HashMap<String, byte[]>();
+        var source =
+                new SimpleJavaFileObject(
+                        URI.create("mem:///" + mutation.className().replace('.', '/') + ".java"),
+                        JavaFileObject.Kind.SOURCE) {
+                    @Override
+                    public CharSequence getCharContent(boolean ignoreEncodingErrors) {
+                        return text;
+                    }
+                };
+        try (var files =
+                new ForwardingJavaFileManager<JavaFileManager>(
+                        compiler.getStandardFileManager(problems, null, null)) {
+                    @Override
+                    public JavaFileObject getJavaFileForOutput(
+                            Location location,
+                            String className,
+                            JavaFileObject.Kind kind,
+                            FileObject sibling) {
+                        return new InMemoryClassFile(className, classes);
+                    }
+                }) {
+            var options =
+                    List.of("-proc:none", "-nowarn", "-cp", System.getProperty("java.class.path"));
+            if (!compiler.getTask(null, files, problems, options, null, List.of(source)).call()) {
+                throw new IllegalStateException(mutation.name() + ": " + problems.getDiagnostics());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return classes;
+    }
+
+    private static final class InMemoryClassFile extends SimpleJavaFileObject {
+        private final String className;
+        private final Map<String, byte[]> classes;
+
+        InMemoryClassFile(String className, Map<String, byte[]> classes) {
+            super(URI.create("mem:///" + className + ".class"), JavaFileObject.Kind.CLASS);
+            this.className = className;
+            this.classes = classes;
+        }
+
+        @Override
+        public OutputStream openOutputStream() {
+            return new ByteArrayOutputStream() {
+                @Override
+                public void close() {
+                    classes.put(className, toByteArray());
+                }
+            };
+        }
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        if (!name.startsWith(WEIR_PACKAGE)) {
+            return super.loadClass(name, resolve);
+        }
+        synchronized (getClassLoadingLock(name)) {
+            var loaded = findLoadedClass(name);
+            if (loaded != null) {
+                return loaded;
+            }
+            var bytes = mutatedClasses.getOrDefault(name, null);
+            if (bytes == null) {
+                bytes = ORIGINAL_CLASSES.computeIfAbsent(name, this::read);
+            }
+            return defineClass(name, bytes, 0, bytes.length);
+        }
+    }
+
+    private byte[] read(String name) {
+        try (var in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+            if (in == null) {
+                throw new IllegalStateException("no class " + name);
+            }
+            return in.readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Runs seeds on it until one breaks an invariant.
+    ///
+    /// @return the seed and what it broke; `0` if none of them does
+    String firstViolation(SimulationScenario scenario, long maxSeeds) {
+        try {
+            return (String)
+                    loadClass(SeedRunner.class.getName())
+                            .getMethod("firstViolation", String.class, long.class)
+                            .invoke(null, scenario.name(), maxSeeds);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

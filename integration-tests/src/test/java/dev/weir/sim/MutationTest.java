@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/// A checker that never objects proves nothing: each planted bug must be seen. With `-Plong
+/// -Dsim.plants=all` also those that need many seeds.
+class MutationTest {
+
+    private static final boolean IS_ALL = "all".equals(System.getProperty("sim.plants"));
+    private static final long MAX_SEEDS = IS_ALL ? 10_000 : 200;
+
+    /// Seeds of classic groups and of voters are cheap, and some of their bugs need rare events.
+    private static final long MAX_CHEAP_SEEDS = 10_000;
+
+    @Test
+    @Tag("long")
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void simulatorDetectsEveryMutation() {
+        var undetected = Collections.synchronizedList(new ArrayList<String>());
+        try (var threads =
+                Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
+            var search =
+                    (BiConsumer<SimulationScenario, List<Mutation>>)
+                            (scenario, mutations) -> {
+                                for (var mutation : mutations) {
+                                    threads.execute(() -> search(scenario, mutation, undetected));
+                                }
+                            };
+            search.accept(SimulationScenario.CLUSTER, ClusterMutations.QUICK);
+            search.accept(SimulationScenario.CLUSTER, NodeIdentityMutations.QUICK);
+            search.accept(SimulationScenario.GROUPS, GroupMutations.QUICK);
+            search.accept(SimulationScenario.CLASSIC, ClassicGroupMutations.QUICK);
+            search.accept(SimulationScenario.FORWARDING, ForwardingMutations.QUICK);
+            search.accept(SimulationScenario.SEARCHES, LeaderSearchMutations.QUICK);
+            search.accept(SimulationScenario.VOTERS, VoterMutations.QUICK);
+            if (IS_ALL) {
+                search.accept(SimulationScenario.CLUSTER, ClusterMutations.RARE);
+                search.accept(SimulationScenario.GROUPS, GroupMutations.RARE);
+                search.accept(SimulationScenario.FORWARDING, ForwardingMutations.RARE);
+                search.accept(SimulationScenario.VOTERS, VoterMutations.RARE);
+            }
+        }
+
+        assertThat(undetected).isEmpty();
+    }
+
+    /// The default run does not search for the rare mutations, so they could go stale unnoticed.
+    @Test
+    @Tag("long")
+    void rareMutationsStillApplyAndCompile() {
+        assertThat(
+                        Stream.of(
+                                        ClusterMutations.RARE,
+                                        GroupMutations.RARE,
+                                        ForwardingMutations.RARE,
+                                        VoterMutations.RARE)
+                                .flatMap(List::stream))
+                .allSatisfy(MutatedClassLoader::of);
+    }
+
+    private static void search(
+            SimulationScenario scenario, Mutation mutation, List<String> undetected) {
+        try {
+            var startNs = System.nanoTime();
+            boolean isCheap =
+                    scenario == SimulationScenario.CLASSIC || scenario == SimulationScenario.VOTERS;
+            long maxSeeds = isCheap ? MAX_CHEAP_SEEDS : MAX_SEEDS;
+            var found = MutatedClassLoader.of(mutation).firstViolation(scenario, maxSeeds);
+            var line =
+                    "planted: "
+                            + mutation.name()
+                            + " | seeds "
+                            + found
+                            + " | "
+                            + (System.nanoTime() - startNs) / 1_000_000
+                            + " ms";
+            System.out.println(line);
+            var invariant = found.replaceFirst("^\\d+ ", "").replaceFirst(":.*", "");
+            if (!(" " + mutation.invariants() + " ").contains(" " + invariant + " ")) {
+                undetected.add(line);
+            }
+        } catch (RuntimeException | Error e) {
+            undetected.add(mutation.name() + ": " + e);
+        }
+    }
+
+    @Test
+    void emptyCountersReportAllRequiredEventsAsMissing() {
+        assertThat(new ClusterCounters().missingEvents())
+                .containsExactly(
+                        "election",
+                        "truncation",
+                        "ISR shrink",
+                        "torn tail",
+                        "restart with a new incarnation",
+                        "disk of an earlier process",
+                        "disk copied from the last process",
+                        "bit changed on a disk",
+                        "mended place",
+                        "rejected duplicate");
+    }
+}

@@ -1,0 +1,592 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.record.RecordBatch;
+import dev.weir.replica.PartitionStatus;
+import dev.weir.replica.shell.LocalPartition;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// One partition over all its replicas: what was committed, acknowledged and read, and whether
+/// every log, every in-sync set and every answer agrees with it.
+final class PartitionInvariantChecker {
+
+    private static final int MAX_NO_OP_CHANGES = 3;
+
+    /// What recovery calls a log that ends in something that is no whole batch.
+    private static final Set<String> TORN_TAILS =
+            Set.of("CUT_TORN_TAIL", "CUT_BAD_CRC", "NOTHING_VALID");
+
+    private final ClusterInvariantChecker checker;
+    private final ClusterCounters counters;
+    private final int partition;
+    private final ShadowReplicaLog[] replicas;
+
+    /// By (offset, epoch): what any replica had there.
+    private final Map<Long, Long> written = new HashMap<>();
+
+    private final Map<Integer, Integer> leaders = new HashMap<>();
+    private final Map<Integer, Long> epochStarts = new HashMap<>();
+    private final Map<Integer, List<Integer>> isrByPartitionEpoch = new HashMap<>();
+    private final Map<Integer, Integer> offsetOfRecord = new HashMap<>();
+    private final Map<Long, Integer> lastSequences = new HashMap<>();
+    private final Map<Integer, Integer> acknowledged = new HashMap<>();
+
+    private final CommittedRecordHistory committed = new CommittedRecordHistory();
+
+    private @Nullable PartitionState state;
+
+    /// Changes of the metadata in a row that changed nothing.
+    private int noOpChanges;
+
+    PartitionInvariantChecker(
+            ClusterInvariantChecker checker, ClusterCounters counters, int partition, int nodes) {
+        this.checker = checker;
+        this.counters = counters;
+        this.partition = partition;
+        this.replicas = new ShadowReplicaLog[nodes + 1];
+        for (int node = 1; node <= nodes; node++) {
+            replicas[node] = new ShadowReplicaLog(node, partition);
+        }
+    }
+
+    ShadowReplicaLog replica(int node) {
+        return replicas[node];
+    }
+
+    @Nullable PartitionState state() {
+        return state;
+    }
+
+    int committedEnd() {
+        return committed.end();
+    }
+
+    private void fail(String invariant, String message) {
+        checker.fail(invariant, "partition " + partition + ": " + message);
+    }
+
+    // ------------------------------------------------------------------ a node's event is over
+
+    /// Holds a replica against what is known, after each event of its node.
+    void checkAfterEvent(ShadowReplicaLog replica, LocalPartition local, boolean isBroken) {
+        var status = local.status();
+        var isFailing = checker.simulation().node(replica.nodeId).isDiskFailing();
+        if (status.offlineReason().isPresent() && !isBroken && !isFailing) {
+            fail("BROKEN", "node " + replica.nodeId + " is offline: " + status.offlineReason());
+            return;
+        }
+        var isTruncating = isBroken || local.log().isTruncationIncomplete();
+        if (isTruncating && status.highWatermark() > local.log().logEndOffset()) {
+            // Its log is begun anew, and that is not done: what it held counts no more.
+            replica.onWiped();
+            return;
+        }
+        syncShadow(replica, local);
+        // A turn may commit and then hear of the end of its leadership.
+        var wasLeading = replica.isLeading;
+        checkRoles(replica, status);
+        checkHighWatermark(replica, status, wasLeading || replica.isLeading);
+        if (replica.start > committed.end()) {
+            fail("G", "node " + replica.nodeId + " removed up to " + replica.start);
+        }
+    }
+
+    private void syncShadow(ShadowReplicaLog replica, LocalPartition local) {
+        var log = local.log();
+        long end = log.logEndOffset();
+        int leaderEpoch = local.status().leaderEpoch();
+        var durable = log.durableEndOffset();
+        int start = Math.toIntExact(log.logStartOffset());
+        if (start != replica.start) {
+            counters.removals++;
+            replica.setLogStart(start);
+        }
+        if (end < replica.length) {
+            onTruncated(replica, Math.toIntExact(end), leaderEpoch);
+        } else if (end == replica.length
+                && log.latestEpoch() != replica.lastEpoch()
+                && end > start) {
+            // Cut and filled again within one event.
+            onTruncated(replica, 0, leaderEpoch);
+        }
+        if (end > replica.length) {
+            int from = replica.length;
+            checker.corruptionInjector()
+                    .runWithoutCorruption(
+                            replica.nodeId, isCorrupt -> replica.readNewRecords(log, isCorrupt));
+            checkLogMatching(replica, from);
+        }
+        replica.durableEnd = durable;
+    }
+
+    private void onTruncated(ShadowReplicaLog replica, int end, int leaderEpoch) {
+        for (int offset = end; offset < Math.min(replica.length, committed.end()); offset++) {
+            if (committed.isIn(replica, offset)
+                    && committed.isBindingIn(leaderEpoch, offset)
+                    && end > 0) {
+                fail("B1", "node " + replica.nodeId + " cut the committed offset " + offset);
+                return;
+            }
+        }
+        checker.simulation()
+                .engine()
+                .trace("node " + replica.nodeId + " cut p" + partition + " to " + end);
+        counters.truncations++;
+        replica.length = end;
+        replica.durableEnd = Math.min(replica.durableEnd, end);
+        checkMembers("a truncation");
+    }
+
+    private void checkLogMatching(ShadowReplicaLog replica, int from) {
+        for (int offset = Math.max(from, replica.start); offset < replica.length; offset++) {
+            var key = (long) offset << 24 | replica.epochs[offset];
+            // Whoever begins there need not have had what is below.
+            var isAtLogStart = offset == replica.start && offset <= committed.end();
+            long before =
+                    offset == 0
+                            ? 0
+                            : 1
+                                    + (isAtLogStart
+                                            ? committed.epoch(offset - 1)
+                                            : replica.epochs[offset - 1]);
+            var value =
+                    ((long) replica.crcs[offset] << 32 | (replica.records[offset] & 0xffffffffL))
+                            ^ before << 50;
+            var other = written.putIfAbsent(key, value);
+            if (other != null && other != value) {
+                fail(
+                        "B2",
+                        "node "
+                                + replica.nodeId
+                                + " has something else at offset "
+                                + offset
+                                + " of epoch "
+                                + replica.epochs[offset]);
+                return;
+            }
+        }
+    }
+
+    /// Whether a node's stable storage has a batch that is committed.
+    boolean isDurable(int node, RecordBatch batch) {
+        var replica = replicas[node];
+        int from = Math.toIntExact(batch.baseOffset());
+        return from >= replica.start
+                && batch.nextOffset() <= Math.min(committed.end(), replica.durableEnd)
+                && replica.epochs[from] == batch.leaderEpoch()
+                && replica.crcs[from] == batch.crc()
+                && committed.isIn(replica, from);
+    }
+
+    private void checkRoles(ShadowReplicaLog replica, PartitionStatus status) {
+        var current = state;
+        if (current == null) {
+            return;
+        }
+        if (status.leaderEpoch() < replica.leaderEpoch
+                || status.partitionEpoch() < replica.partitionEpoch) {
+            fail("R", "node " + replica.nodeId + " went back to an older state");
+        }
+        if (status.partitionEpoch() != replica.partitionEpoch && status.partitionEpoch() >= 0) {
+            var isr = isrByPartitionEpoch.get(status.partitionEpoch());
+            if (isr == null || !isr.equals(status.isr())) {
+                fail(
+                        "S",
+                        "node "
+                                + replica.nodeId
+                                + " takes "
+                                + status.isr()
+                                + " for the ISR of partition epoch "
+                                + status.partitionEpoch()
+                                + ", which is "
+                                + isr);
+            }
+        }
+        replica.leaderEpoch = status.leaderEpoch();
+        replica.partitionEpoch = status.partitionEpoch();
+        var leads = status.leading() && status.leaderId() == replica.nodeId;
+        if (leads && replica.ledEpoch != status.leaderEpoch()) {
+            onElected(replica, status.leaderEpoch(), current);
+        }
+        replica.isLeading = leads;
+    }
+
+    private void onElected(ShadowReplicaLog replica, int epoch, PartitionState current) {
+        replica.ledEpoch = epoch;
+        var other = leaders.putIfAbsent(epoch, replica.nodeId);
+        if (other != null) {
+            fail("E", "nodes " + other + " and " + replica.nodeId + " lead epoch " + epoch);
+        }
+        if (epoch > current.leaderEpoch()) {
+            fail("E", "node " + replica.nodeId + " leads epoch " + epoch + " of the future");
+        }
+        epochStarts.put(epoch, startOf(epoch, replica));
+        if (hasStaleDisk(replica)) {
+            counters.staleLeaders++;
+            return;
+        }
+        if (epoch < current.leaderEpoch()) {
+            return;
+        }
+        for (int offset = 0; offset < committed.end(); offset++) {
+            if (offset >= replica.length || !committed.isIn(replica, offset)) {
+                fail(
+                        "A1",
+                        "the committed offset "
+                                + offset
+                                + " is not on the new leader, node "
+                                + replica.nodeId
+                                + " in epoch "
+                                + epoch
+                                + " with end "
+                                + replica.length);
+                return;
+            }
+        }
+    }
+
+    private void checkHighWatermark(
+            ShadowReplicaLog replica, PartitionStatus status, boolean wasLeading) {
+        long now = status.highWatermark();
+        if (now > replica.length) {
+            fail("C", "node " + replica.nodeId + ": high watermark " + now + " beyond its log end");
+            return;
+        }
+        if (now < replica.highWatermark) {
+            fail(
+                    "C",
+                    "node "
+                            + replica.nodeId
+                            + ": high watermark fell from "
+                            + replica.highWatermark
+                            + " to "
+                            + now);
+        }
+        if (now == replica.highWatermark) {
+            return;
+        }
+        for (int offset = Math.toIntExact(replica.highWatermark); offset < now; offset++) {
+            if (offset < committed.end()) {
+                if (!committed.isIn(replica, offset)) {
+                    fail(
+                            replica.isLeading ? "A2" : "B1",
+                            "node "
+                                    + replica.nodeId
+                                    + " has something else below its high watermark at offset "
+                                    + offset);
+                    return;
+                }
+            } else if (!wasLeading) {
+                fail(
+                        "D",
+                        "node " + replica.nodeId + ": high watermark above all that is committed");
+                return;
+            } else {
+                commit(replica, status.leaderEpoch(), offset);
+            }
+        }
+        replica.highWatermark = now;
+        checkMembers("a commit by node " + replica.nodeId);
+    }
+
+    private void commit(ShadowReplicaLog leader, int leaderEpoch, int offset) {
+        counters.committed++;
+        committed.add(leader, leaderEpoch);
+        int record = committed.record(offset);
+        var other = offsetOfRecord.putIfAbsent(record, offset);
+        if (other != null) {
+            fail("F1", "record " + record + " is at " + other + " and at " + offset);
+        }
+        int sequence = leader.sequences[offset];
+        var last = lastSequences.put(leader.producers[offset], sequence);
+        if (sequence != (last == null ? 0 : last + 1)) {
+            fail(
+                    "F2",
+                    "sequence "
+                            + sequence
+                            + " after "
+                            + last
+                            + " of one producer at offset "
+                            + offset);
+        }
+    }
+
+    // ------------------------------------------------------------------ clients
+
+    void onAcknowledged(long baseOffset, int[] acked) {
+        for (int i = 0; i < acked.length; i++) {
+            int offset = Math.toIntExact(baseOffset) + i;
+            if (offset < 0 || offset >= committed.end()) {
+                fail("A1", "offset " + offset + " was acknowledged and is not committed");
+                return;
+            }
+            if (committed.record(offset) != acked[i]) {
+                fail("A2", "offset " + offset + " was acknowledged for another record");
+            }
+            var other = acknowledged.putIfAbsent(acked[i], offset);
+            if (other != null && other != offset) {
+                fail(
+                        "F1",
+                        "record " + acked[i] + " was acknowledged at " + other + " and " + offset);
+            }
+        }
+    }
+
+    void onRead(int node, RecordBatch batch) {
+        for (int i = 0; i < batch.recordCount(); i++) {
+            int offset = Math.toIntExact(batch.baseOffset()) + i;
+            if (offset >= committed.end() || !committed.isPartOf(batch, offset, i)) {
+                fail("D", "offset " + offset + " read from node " + node + " is not committed");
+                return;
+            }
+        }
+    }
+
+    // ------------------------------------------------------------------ metadata
+
+    void onStateCommitted(PartitionState next) {
+        var last = state;
+        state = next;
+        isrByPartitionEpoch.put(next.partitionEpoch(), next.isr());
+        if (last != null) {
+            if (next.leader().isPresent() && next.leaderEpoch() > last.leaderEpoch()) {
+                counters.elections++;
+                for (var replica : replicas) {
+                    counters.zombies += replica != null && replica.isLeading ? 1 : 0;
+                }
+                var leader = next.leader().getAsInt();
+                counters.eligibleElections += last.elr().contains(leader) ? 1 : 0;
+                counters.recoveryElections += last.recovering().contains(leader) ? 1 : 0;
+            }
+            counters.isrShrinks += next.isr().size() < last.isr().size() ? 1 : 0;
+            counters.fsyncConfirmed += last.fsyncUnproven() && !next.fsyncUnproven() ? 1 : 0;
+            checkIsrJoins(last, next);
+            checkNoOpChanges(last, next);
+        }
+        for (var members : List.of(next.isr(), next.elr())) {
+            for (int node : members) {
+                checker.checkRegisteredDirectory(node, next.directoryOf(node));
+            }
+        }
+        if (checker.simulation().engine().isTracing()) {
+            checker.simulation().engine().trace("metadata: p" + partition + " " + next);
+        }
+        checkMembers("a change of the metadata");
+    }
+
+    /// A leader that is refused a member ends what is pending by a change that changes nothing; it
+    /// must not go on for ever.
+    private void checkNoOpChanges(PartitionState last, PartitionState next) {
+        var isNoOp =
+                next.leaderEpoch() == last.leaderEpoch()
+                        && next.isr().equals(last.isr())
+                        && next.elr().equals(last.elr())
+                        && next.recovering().equals(last.recovering())
+                        && next.directories().equals(last.directories())
+                        && next.fsyncUnproven() == last.fsyncUnproven()
+                        && next.deleted().equals(last.deleted());
+        noOpChanges = isNoOp ? noOpChanges + 1 : 0;
+        if (noOpChanges > MAX_NO_OP_CHANGES) {
+            fail("H", noOpChanges + " changes in a row changed nothing; " + next);
+        }
+    }
+
+    /// The log end at the election: before what was appended in the same turn.
+    private static long startOf(int epoch, ShadowReplicaLog replica) {
+        int start = replica.length;
+        while (start > replica.start && replica.epochs[start - 1] >= epoch) {
+            start--;
+        }
+        return start;
+    }
+
+    private void checkIsrJoins(PartitionState last, PartitionState next) {
+        for (int node : next.isr()) {
+            if (last.isr().contains(node) || next.leaderEpoch() != last.leaderEpoch()) {
+                continue;
+            }
+            counters.isrJoins++;
+            var start = epochStarts.get(next.leaderEpoch());
+            if (start != null
+                    && !checker.isUnreported(node)
+                    && endOf(replicas[node], next) < start) {
+                fail(
+                        "T",
+                        "node "
+                                + node
+                                + " joined at "
+                                + endOf(replicas[node], next)
+                                + ", before the start of epoch "
+                                + next.leaderEpoch()
+                                + " at "
+                                + start);
+            }
+        }
+    }
+
+    /// How far a member counts for membership.
+    long endOf(ShadowReplicaLog replica, PartitionState current) {
+        return checker.countsAsFsync(current) ? replica.durableEnd : replica.length;
+    }
+
+    /// Every member of ISR and ELR holds everything committed, at the level that counts.
+    void checkMembers(String context) {
+        var current = state;
+        if (current == null || committed.end() == 0) {
+            return;
+        }
+        for (var members : List.of(current.isr(), current.elr())) {
+            for (int node : members) {
+                var replica = replicas[node];
+                // Whoever is the last hope keeps its seat, and what its disk still has.
+                var isLastMember = current.isr().size() + current.elr().size() == 1;
+                if (checker.isUnreported(node)
+                        || (isLastMember && replica.isRepaired)
+                        || hasStaleDisk(replica)) {
+                    continue;
+                }
+                var end = endOf(replica, current);
+                if (end < committed.end() || !committed.isIn(replica, committed.end() - 1)) {
+                    fail(
+                            "Q",
+                            "node "
+                                    + node
+                                    + " with end "
+                                    + end
+                                    + " lacks what is committed below "
+                                    + committed.end()
+                                    + " after "
+                                    + context
+                                    + "; "
+                                    + current);
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Whether a replica with an old disk still lacks what is committed.
+    private boolean hasStaleDisk(ShadowReplicaLog replica) {
+        // An old disk can also be long enough, with records that were never committed.
+        replica.hasUnreportedStaleDisk &=
+                Math.min(replica.length, replica.durableEnd) < committed.end()
+                        || (committed.end() > 0 && !committed.isIn(replica, committed.end() - 1));
+        return replica.hasUnreportedStaleDisk;
+    }
+
+    // ------------------------------------------------------------------ restarts
+
+    /// A log was opened: nothing that was on stable storage may be missing or changed.
+    void onLogOpened(ShadowReplicaLog replica, LocalPartition local) {
+        var before = replica.copy();
+        var isPowerLost = replica.hasLostPower;
+        replica.hasLostPower = false;
+        replica.isRepaired = false;
+        replica.local = local;
+        replica.length = 0;
+        replica.setLogStart(Math.toIntExact(local.log().logStartOffset()));
+        replica.readNewRecords(local.log(), checker.corruptionInjector().isCorrupt(replica.nodeId));
+        replica.durableEnd = local.log().durableEndOffset();
+        if (replica.isRestored && replica.length < committed.end()) {
+            counters.staleDisks += replica.hasUnreportedStaleDisk ? 0 : 1;
+            counters.staleDisksOfCurrentProcess += replica.hasUnreportedStaleDisk ? 1 : 0;
+        }
+        replica.isRestored = false;
+        for (var finding : local.log().recoveryReport().findings()) {
+            checker.simulation()
+                    .engine()
+                    .trace("node " + replica.nodeId + " p" + partition + " " + finding);
+            counters.tornTails += TORN_TAILS.contains(finding.rule()) ? 1 : 0;
+        }
+        for (int offset = 0; offset < before.length; offset++) {
+            // What it had begun to remove may be there again, or not.
+            var isPresent =
+                    offset < Math.max(replica.start, before.start)
+                            || (offset < replica.length && replica.hasSame(before, offset));
+            var isRequired = !isPowerLost || offset < before.durableEnd;
+            var isCommitted = offset < committed.end() && committed.isIn(before, offset);
+            if (!isPresent && isRequired && isCommitted) {
+                fail(
+                        "I",
+                        "node "
+                                + replica.nodeId
+                                + " lost offset "
+                                + offset
+                                + " in a restart; end "
+                                + before.length
+                                + " -> "
+                                + replica.length
+                                + ", durable "
+                                + before.durableEnd);
+                return;
+            }
+        }
+        checkLogMatching(replica, 0);
+        checkMembers("a restart");
+    }
+
+    // ------------------------------------------------------------------ end
+
+    /// Faults stopped a while ago: everything is as it should be.
+    void checkFinalState() {
+        var current = state;
+        if (current == null || current.leader().isEmpty()) {
+            fail("H", "no leader; " + current);
+            return;
+        }
+        var leader = replicas[current.leader().getAsInt()];
+        if (!leader.isLeading || leader.leaderEpoch != current.leaderEpoch()) {
+            fail("H", "node " + leader.nodeId + " does not know that it leads; " + current);
+        } else if (current.isr().size() != current.replicas().size()) {
+            fail("H", "the ISR is not full; " + current);
+        } else if (current.fsyncUnproven() && checker.isFsyncConfigured()) {
+            fail("H", "fsync is not proven; " + current);
+        }
+        for (int node : current.replicas()) {
+            var replica = replicas[node];
+            if (replica.length != leader.length
+                    || replica.highWatermark != leader.length
+                    || committed.end() != leader.length) {
+                fail(
+                        "H",
+                        "node "
+                                + node
+                                + " ends at "
+                                + replica.length
+                                + ", high watermark "
+                                + replica.highWatermark
+                                + ", leader "
+                                + leader.nodeId
+                                + " ends at "
+                                + leader.length);
+            }
+            for (int offset = 0; offset < Math.min(committed.end(), replica.length); offset++) {
+                if (!committed.isIn(replica, offset)) {
+                    fail("A1", "node " + node + " has something else at offset " + offset);
+                    return;
+                }
+            }
+            if (checker.corruptionInjector().isEnabled()) {
+                checkIntact(replica);
+            }
+        }
+    }
+
+    /// What a replica gives out of its disk is what is committed.
+    private void checkIntact(ShadowReplicaLog replica) {
+        var now = ShadowReplicaLog.ofDisk(replica);
+        for (int offset = now.start; offset < Math.min(committed.end(), now.length); offset++) {
+            if (!committed.isIn(now, offset)) {
+                fail("M", "node " + replica.nodeId + " is not mended at offset " + offset);
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.produce.BatchListener;
+import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceReceipt;
+
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+
+/// A program that sends numbered batches over one connection after the other, without waiting for
+/// answers.
+final class SimForwardingProducer {
+
+    /// Above the batches of one connection.
+    private static final long MAX_BATCHES = 100_000;
+
+    private static final byte[] VALUE = {1};
+
+    private static final Set<ErrorReason> GAPS =
+            EnumSet.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, ErrorReason.UNKNOWN_PRODUCER_ID);
+
+    private static final RequestContext CALLER =
+            new RequestContext(
+                    Principal.ANONYMOUS,
+                    "simulator",
+                    InetSocketAddress.createUnresolved("client", 1),
+                    RequestContext.NO_DEADLINE,
+                    false);
+
+    private final ForwardingSimulation simulation;
+    private final SimulationEngine engine;
+    private final boolean isSequenced;
+    private final int paceMs;
+    private final int timeoutMs;
+    private final long[] producerIds;
+    private final int[] sequences;
+    private final List<Batch> batches = new ArrayList<>();
+    private ProduceSession session;
+    private long lastNumber;
+
+    SimForwardingProducer(ForwardingSimulation simulation, boolean isSequenced) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+        this.isSequenced = isSequenced;
+        this.paceMs = engine.pick(15, 40, 100);
+        this.timeoutMs = engine.pick(300, 5_500, 5_500);
+        this.producerIds = new long[simulation.partitions().size()];
+        this.sequences = new int[producerIds.length];
+        connect();
+    }
+
+    private void connect() {
+        session = simulation.produceService().openSession(CALLER);
+        lastNumber = simulation.nextNumber() * MAX_BATCHES;
+        for (int partition = 0; partition < producerIds.length; partition++) {
+            newProducerId(partition);
+        }
+    }
+
+    /// The connection over which a batch was sent: order is promised for each.
+    static long connection(long number) {
+        return number / MAX_BATCHES;
+    }
+
+    private void newProducerId(int partition) {
+        producerIds[partition] = simulation.nextNumber();
+        sequences[partition] = 0;
+    }
+
+    void start() {
+        engine.schedule(engine.nextInt(100), "send", this::send);
+    }
+
+    /// The program goes away, and another one comes.
+    void reconnect() {
+        for (var batch : batches) {
+            batch.isAbandoned |= !batch.isCompleted;
+        }
+        session.close();
+        connect();
+    }
+
+    private void send() {
+        if (!simulation.isFaulty()) {
+            return;
+        }
+        engine.schedule(1 + engine.nextInt(2 * paceMs), "send", this::send);
+        int partition = engine.nextInt(producerIds.length);
+        for (int i = engine.nextInt(5); i >= 0; i--) {
+            var batch = new Batch(++lastNumber, partition, producerIds[partition]);
+            batches.add(batch);
+            long deadlineMs = engine.nowMs() + 1_000_000 + timeoutMs;
+            session.append(
+                    simulation.topic(),
+                    partition,
+                    bytes(batch),
+                    new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs),
+                    batch);
+        }
+    }
+
+    /// The number travels as the record's time.
+    private ByteBuffer bytes(Batch batch) {
+        var builder = new RecordBatchBuilder(Compression.NONE, 1_024);
+        builder.tryAppend(batch.number, null, VALUE, List.of());
+        if (isSequenced) {
+            builder.producer(batch.producerId, (short) 0, sequences[batch.partition]++);
+        }
+        return builder.build();
+    }
+
+    /// When all is over.
+    void checkFinalState() {
+        for (var batch : batches) {
+            batch.checkFinalState();
+        }
+    }
+
+    /// What is heard of one batch.
+    private final class Batch implements BatchListener {
+
+        final long number;
+        final int partition;
+        final long producerId;
+        boolean isReleased;
+        boolean isCompleted;
+        boolean isAbandoned;
+        boolean hasFailed;
+        boolean isRejected;
+
+        Batch(long number, int partition, long producerId) {
+            this.number = number;
+            this.partition = partition;
+            this.producerId = producerId;
+        }
+
+        @Override
+        public void onBytesReleased() {
+            if (isReleased) {
+                simulation.reportViolation(
+                        "Z", "the bytes of " + number + " are given back twice", null);
+            }
+            isReleased = true;
+        }
+
+        private void markCompleted(String outcome) {
+            engine.trace(number + " " + outcome);
+            if (isCompleted) {
+                simulation.reportViolation("Z", number + " is answered twice: " + outcome, null);
+            }
+            isCompleted = true;
+        }
+
+        @Override
+        public void onStored(ProduceReceipt receipt) {
+            markCompleted("stored");
+            var found = simulation.partitions().get(partition).committedAt(receipt.baseOffset());
+            if (found != number) {
+                simulation.reportViolation(
+                        "A1", number + " is acknowledged, and " + found + " is there", null);
+            }
+        }
+
+        @Override
+        public void onRejected(ApiError error) {
+            markCompleted("refused: " + error.reason());
+            hasFailed = true;
+            isRejected = error.reason() != ErrorReason.OUTCOME_UNKNOWN;
+            if (isRejected) {
+                simulation.counters().rejected++;
+            } else {
+                simulation.counters().unknown++;
+            }
+            if (GAPS.contains(error.reason()) && !followsFailedBatch()) {
+                simulation.reportViolation(
+                        "U", number + " is refused for a gap that is none", null);
+            }
+            if (producerId == producerIds[partition]) {
+                newProducerId(partition);
+            }
+        }
+
+        /// Or behind one that was appended by a leader of this node, and may be lost with it: that
+        /// holds nobody up.
+        private boolean followsFailedBatch() {
+            return batches.stream()
+                    .anyMatch(
+                            other ->
+                                    other.producerId == producerId
+                                            && other.number < number
+                                            && (other.hasFailed || other.isUncertain()));
+        }
+
+        private boolean isUncertain() {
+            return isReleased && !isCompleted;
+        }
+
+        void checkFinalState() {
+            if (isAbandoned) {
+                simulation.counters().dropped++;
+            } else if (!isCompleted) {
+                simulation.reportViolation("H", number + " is never answered", null);
+            }
+            if (!isCompleted && !isReleased) {
+                simulation.reportViolation(
+                        "Z", "the bytes of " + number + " are never given back", null);
+            }
+            if (isRejected && simulation.partitions().get(partition).isCommitted(number)) {
+                simulation.reportViolation("A3", number + " is refused, and stored", null);
+            }
+        }
+    }
+}

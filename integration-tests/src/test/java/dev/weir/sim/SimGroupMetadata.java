@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.common.DeletionBoundary;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.metadata.record.TopicDeleted;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.UUID;
+
+/// The cluster's metadata as far as groups need it: the topics, and who leads the partition in
+/// which groups are written down. Nodes hear of changes late, but in order.
+final class SimGroupMetadata {
+
+    private static final UUID GROUPS = new UUID(0, 1);
+
+    private final GroupSimulation simulation;
+    private ClusterImage latest = ClusterImage.EMPTY;
+    private int topicsCreated;
+
+    SimGroupMetadata(GroupSimulation simulation) {
+        this.simulation = simulation;
+    }
+
+    ClusterImage latest() {
+        return latest;
+    }
+
+    /// The partition in which all groups are.
+    static PartitionState groupsPartition(ClusterImage image) {
+        return image.topics().topic(GROUPS).orElseThrow().partitions().getFirst();
+    }
+
+    /// Makes the groups' topic, led by a node.
+    void start(int leader) {
+        change(
+                List.of(
+                        new TopicCreated(GROUPS, OffsetsTopic.NAME),
+                        new PartitionCreated(GROUPS, 0, state(leader, 0, 0))));
+        simulation.log().changeLeader(0);
+    }
+
+    /// Makes another node the leader, or the same one in another epoch.
+    void lead(int leader) {
+        var before = groupsPartition(latest);
+        int epoch = before.leaderEpoch() + 1;
+        simulation.counters().elections++;
+        simulation.engine().trace("node " + leader + " leads in epoch " + epoch);
+        simulation.log().changeLeader(epoch);
+        change(
+                List.of(
+                        PartitionChanged.to(
+                                GROUPS, 0, state(leader, epoch, before.partitionEpoch() + 1))));
+    }
+
+    /// Makes a topic anew: another one of that name is deleted first.
+    void create(String name, int partitions) {
+        var records = new ArrayList<MetadataRecord>();
+        latest.topics()
+                .topic(name)
+                .ifPresent(before -> records.add(new TopicDeleted(before.topicId())));
+        var topicId = new UUID(1, ++topicsCreated);
+        records.add(new TopicCreated(topicId, name));
+        for (int partition = 0; partition < partitions; partition++) {
+            records.add(new PartitionCreated(topicId, partition, state(1, 0, 0)));
+        }
+        change(records);
+    }
+
+    void grow(String name) {
+        latest.topics()
+                .topic(name)
+                .ifPresent(
+                        topic ->
+                                change(
+                                        List.of(
+                                                new PartitionCreated(
+                                                        topic.topicId(),
+                                                        topic.partitions().size(),
+                                                        state(1, 0, 0)))));
+    }
+
+    void delete(String name) {
+        latest.topics()
+                .topic(name)
+                .ifPresent(topic -> change(List.of(new TopicDeleted(topic.topicId()))));
+    }
+
+    private PartitionState state(int leader, int leaderEpoch, int partitionEpoch) {
+        var nodes = new ArrayList<Integer>();
+        var directories = new ArrayList<UUID>();
+        for (int node = 1; node <= simulation.plan().nodes(); node++) {
+            nodes.add(node);
+            directories.add(new UUID(2, node));
+        }
+        return new PartitionState(
+                nodes,
+                directories,
+                nodes,
+                List.of(),
+                List.of(),
+                OptionalInt.of(leader),
+                leaderEpoch,
+                partitionEpoch,
+                false,
+                DeletionBoundary.NONE);
+    }
+
+    private void change(List<MetadataRecord> records) {
+        var next = latest.with(records);
+        latest =
+                new ClusterImage(
+                        latest.offset() + 1,
+                        next.activation(),
+                        next.features(),
+                        next.topics(),
+                        next.brokers(),
+                        next.configs(),
+                        next.nextProducerId());
+        simulation.nodes().forEach(node -> node.deliverImage(latest));
+    }
+}

@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogConfig;
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogDirectoryConfig;
+import dev.weir.log.LogException;
+import dev.weir.log.PartitionLog;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.log.checkpoint.BootId;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.checkpoint.OffsetCheckpoint;
+import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.metadata.controller.core.ReplicaFault;
+import dev.weir.replica.Clocks;
+import dev.weir.replica.CompactionScheduler;
+import dev.weir.replica.FlushScheduler;
+import dev.weir.replica.Partition;
+import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.ReplicaControllerChannel;
+import dev.weir.replica.core.ReplicaIdentity;
+import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.recovery.PostFailureRecovery;
+import dev.weir.replica.recovery.QuarantinePolicy;
+import dev.weir.replica.shell.LocalPartition;
+import dev.weir.replica.shell.PartitionContext;
+import dev.weir.replica.shell.PartitionExecutors;
+import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.replica.storage.ReplicaChange;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+
+/// The data directory of one life of a node: the real log engine and the real partitions on its
+/// simulated disk, with executors that only queue events.
+final class SimNodeStorage implements PartitionRegistry {
+
+    static final Path PATH = Path.of("/data");
+
+    private static final LogDirectoryConfig DIRECTORY =
+            new LogDirectoryConfig(1 << 20, 64, 1 << 20, 256, 1 << 10, 4 << 10);
+
+    private static final int MAX_BATCH_BYTES = 16 << 10;
+    private static final int MAILBOX_CAPACITY = 256;
+
+    private final ClusterSimulation simulation;
+    private final SimNode node;
+    private final LogDirectory directory;
+    private final RunningMarker marker;
+    private final RunningMarker.PreviousShutdown previousStop;
+    private final List<UUID> users;
+    private final OffsetCheckpoint highWatermarkFile;
+    private final Map<TopicIdPartition, Long> highWatermarks;
+    private final PartitionContext services;
+    private final int segmentBytes;
+    private final RetentionPolicy retention;
+    private final Map<TopicIdPartition, ReplicaChange.Assigned> assigned = new TreeMap<>();
+    private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
+    private final Runnable onFailed;
+    private boolean isUnproven;
+    private final @Nullable SimScrubber scrubber;
+
+    /// Whose logs are damaged so that they cannot be opened.
+    private final Set<TopicIdPartition> offline = new TreeSet<>();
+
+    private boolean isFollowing;
+    private boolean isFailed;
+
+    /// @param onFailed told once that the directory failed
+    SimNodeStorage(
+            ClusterSimulation simulation,
+            SimNode node,
+            SimReplicaLinks links,
+            ReplicaControllerChannel requests,
+            Runnable onFailed) {
+        this.simulation = simulation;
+        this.node = node;
+        this.onFailed = onFailed;
+        var engine = simulation.engine();
+        var disk = node.disk();
+        var nonces = engine.random.split();
+        directory = LogDirectory.open(disk, PATH, DIRECTORY, Runnable::run, nonces::nextLong);
+        isUnproven = directory.isUnverified();
+        marker =
+                new RunningMarker(
+                        directory.disk(),
+                        PATH,
+                        directory.directoryId(),
+                        new BootId("boot-" + node.boot()));
+        previousStop = marker.previousShutdown();
+        users = marker.markStarted(node.incarnation());
+        highWatermarkFile = OffsetCheckpoint.highWatermarks(directory.disk(), PATH);
+        highWatermarks = highWatermarkFile.read().orEmpty();
+        segmentBytes = engine.pick(1 << 10, 4 << 10, 16 << 10);
+        // In some seeds; the others go on as they did before there was retention.
+        var isRemoving = engine.independentRandom(3).nextInt(4) == 0;
+        retention =
+                isRemoving ? new RetentionPolicy(-1, 2L * segmentBytes) : RetentionPolicy.FOREVER;
+        var clocks = new Clocks(() -> node.monotonicMs() * 1_000_000, node::wallMs);
+        services =
+                new PartitionContext(
+                        new ReplicaIdentity(node.id(), node.incarnation(), directory.directoryId()),
+                        new PartitionExecutors(
+                                delayedExecutor("turn", 1),
+                                delayedExecutor("read", 4),
+                                delayedExecutor("cut", 10),
+                                new CompactionScheduler(delayedExecutor("compaction", 50)),
+                                delayedExecutor("look again", 500)),
+                        new FlushScheduler(
+                                delayedExecutor("flush", simulation.plan().flushMs()), 2),
+                        new PartitionPorts(links, requests),
+                        this::onLogFailure,
+                        () -> {},
+                        clocks,
+                        ReplicaLimits.DEFAULT,
+                        MAILBOX_CAPACITY,
+                        MAX_BATCH_BYTES);
+        scrubber =
+                simulation.corruptionInjector().isEnabled()
+                        ? new SimScrubber(
+                                simulation,
+                                node,
+                                open.values(),
+                                links.repairFetcher(),
+                                this::onLogFailure)
+                        : null;
+        tick();
+        if (isRemoving) {
+            applyRetention();
+        }
+        engine.scheduleOn(node, 200 + engine.nextInt(800), "recovery point", this::checkpoint);
+        engine.scheduleOn(
+                node, 400 + engine.nextInt(2_000), "checkpoint", this::checkpointHighWatermarks);
+    }
+
+    /// Makes an empty directory with a new identity.
+    static void format(SimulatedDisk disk, UUID clusterId, int nodeId, UUID directoryId) {
+        disk.createDirectories(PATH);
+        disk.syncDirectory(PATH.getRoot());
+        new LogDirectoryIdentity(clusterId, nodeId, directoryId).writeTo(disk, PATH);
+    }
+
+    private Executor delayedExecutor(String label, int maxDelayMs) {
+        var engine = simulation.engine();
+        return task -> engine.scheduleOn(node, engine.nextInt(maxDelayMs), label, task);
+    }
+
+    private void tick() {
+        var engine = simulation.engine();
+        engine.scheduleOn(node, 40 + engine.nextInt(60), "tick", this::tick);
+        open.values().forEach(LocalPartition::tick);
+    }
+
+    private void applyRetention() {
+        var engine = simulation.engine();
+        engine.scheduleOn(node, 200 + engine.nextInt(2_000), "retention", this::applyRetention);
+        open.values().forEach(LocalPartition::clean);
+    }
+
+    private void checkpoint() {
+        var engine = simulation.engine();
+        engine.scheduleOn(node, 500 + engine.nextInt(1_500), "recovery point", this::checkpoint);
+        if (!isFailed) {
+            directory.checkpoint();
+        }
+    }
+
+    private void checkpointHighWatermarks() {
+        var engine = simulation.engine();
+        engine.scheduleOn(
+                node, 500 + engine.nextInt(3_000), "checkpoint", this::checkpointHighWatermarks);
+        var now = new TreeMap<>(highWatermarks);
+        open.forEach((id, partition) -> now.put(id, partition.highWatermark()));
+        if (!isFailed) {
+            highWatermarkFile.write(now);
+        }
+    }
+
+    private void onLogFailure(LogException failure) {
+        if (scrubber != null && failure instanceof LogException.CorruptLogException) {
+            scrubber.wake();
+        } else if (node.isDiskFailing() && directory.failure().isPresent()) {
+            if (!isFailed) {
+                isFailed = true;
+                open.values().forEach(partition -> partition.onDirectoryFailed("I/O error"));
+                onFailed.run();
+            }
+        } else if (!node.isDying()) {
+            simulation.checker().onUnexpectedException("log of node " + node.id(), failure);
+        }
+    }
+
+    UUID directoryId() {
+        return directory.directoryId();
+    }
+
+    /// Whether the page cache of the last confirmed incarnation is intact.
+    boolean isSameBoot() {
+        return previousStop != RunningMarker.PreviousShutdown.MACHINE_CRASH;
+    }
+
+    /// Incarnations of which one registered last with the directory.
+    List<UUID> users() {
+        return users;
+    }
+
+    /// Whether the directory had failed, and was given back.
+    boolean isUnproven() {
+        return isUnproven;
+    }
+
+    @Override
+    public void markUnverified(UUID directoryId) {
+        directory.markUnverified();
+        isUnproven = true;
+    }
+
+    RunningMarker.PreviousShutdown previousStop() {
+        return previousStop;
+    }
+
+    void onRegistered() {
+        marker.markRunning(node.incarnation());
+    }
+
+    void markClean() {
+        checkpoint();
+        checkpointHighWatermarks();
+        marker.markClean(node.incarnation());
+    }
+
+    Collection<LocalPartition> partitions() {
+        return open.values();
+    }
+
+    @Override
+    public Optional<Partition> find(TopicIdPartition id) {
+        return Optional.ofNullable(open.get(id));
+    }
+
+    Optional<LocalPartition> local(TopicIdPartition id) {
+        return Optional.ofNullable(open.get(id));
+    }
+
+    @Override
+    public Collection<Partition> all() {
+        return new ArrayList<>(open.values());
+    }
+
+    @Override
+    public void apply(long metadataOffset, List<ReplicaChange> changes) {
+        var opening = new ArrayList<ReplicaChange.Assigned>();
+        for (var change : changes) {
+            switch (change) {
+                case ReplicaChange.Assigned next -> {
+                    var last = assigned.put(next.id(), next);
+                    if (last == null) {
+                        openPartition(next);
+                        opening.add(next);
+                    } else if (offline.contains(next.id())) {
+                        if (QuarantinePolicy.mayQuarantine(next.assignment(), node.id())) {
+                            openPartition(next);
+                            opening.add(next);
+                        }
+                    } else if (!last.equals(next)) {
+                        apply(next);
+                    }
+                }
+                case ReplicaChange.Removed removed ->
+                        throw new IllegalStateException("nothing is removed here: " + removed);
+            }
+        }
+        if (isUnproven && !isFollowing && !isFailed) {
+            directory.markVerified();
+        }
+        isFollowing = true;
+        opening.forEach(this::apply);
+    }
+
+    private void openPartition(ReplicaChange.Assigned next) {
+        var mode =
+                isUnproven && !isFollowing
+                        ? PostFailureRecovery.mode(next.assignment(), node.id())
+                        : RecoveryMode.KEEP_ALL;
+        PartitionLog log;
+        try {
+            log = openOrQuarantine(next, mode);
+            offline.remove(next.id());
+        } catch (LogException e) {
+            if (QuarantinePolicy.isCorruption(e)) {
+                simulation.engine().trace("node " + node.id() + " opens not: " + e.getMessage());
+                offline.add(next.id());
+            }
+            // What is not open serves nothing; the node says why.
+            onLogFailure(e);
+            return;
+        }
+        var partition =
+                new LocalPartition(log, highWatermarks.getOrDefault(next.id(), 0L), services);
+        simulation.checker().onLogOpened(node, partition);
+        open.put(next.id(), partition);
+    }
+
+    private PartitionLog openOrQuarantine(ReplicaChange.Assigned next, RecoveryMode mode) {
+        try {
+            return PartitionLog.open(directory, next.id(), logConfig(next), mode, node.wallMs());
+        } catch (LogException e) {
+            if (scrubber == null
+                    || !QuarantinePolicy.isCorruption(e)
+                    || !QuarantinePolicy.mayQuarantine(next.assignment(), node.id())) {
+                throw e;
+            }
+            directory.quarantineLog(next.id(), node.wallMs());
+            simulation.engine().trace("node " + node.id() + " begins anew: " + e.getMessage());
+            simulation.counters().quarantinedLogs++;
+            simulation.checker().onLogQuarantined(node, next.id().partition());
+            return PartitionLog.open(directory, next.id(), logConfig(next), mode, node.wallMs());
+        }
+    }
+
+    /// With which replicas something is wrong, as the controller is told.
+    SortedMap<TopicIdPartition, ReplicaFault> faults() {
+        var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
+        offline.forEach(id -> faults.put(id, ReplicaFault.OFFLINE));
+        open.values()
+                .forEach(
+                        partition ->
+                                partition
+                                        .status()
+                                        .fault()
+                                        .ifPresent(
+                                                fault ->
+                                                        faults.put(
+                                                                partition.id(),
+                                                                ReplicaFault.valueOf(
+                                                                        fault.name()))));
+        return faults;
+    }
+
+    private void apply(ReplicaChange.Assigned next) {
+        local(next.id())
+                .ifPresent(it -> it.applyImage(next.assignment(), next.config(), logConfig(next)));
+    }
+
+    /// As the topic has it, but for sizes that make many segments of few batches.
+    private LogConfig logConfig(ReplicaChange.Assigned replica) {
+        return new LogConfig(
+                segmentBytes,
+                3_600_000,
+                512,
+                replica.logConfig().syncPreallocation(),
+                retention,
+                CompactionConfig.OFF);
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.ControllerCommand;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/// Who makes the topic and changes its configuration: asks any controller, until one has done it.
+final class SimOperator {
+
+    private static final int RETRY_MS = 200;
+
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
+
+    /// Asked for, and not answered for certain.
+    private final List<Integer> pendingMinInsync = new ArrayList<>();
+
+    SimOperator(ClusterSimulation simulation) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+    }
+
+    void start() {
+        engine.schedule(300, "create topic", this::createTopic);
+    }
+
+    private void createTopic() {
+        var image = simulation.quorum().reference();
+        if (image.topics().topic(simulation.topicId()).isPresent()) {
+            return;
+        }
+        engine.schedule(RETRY_MS, "create topic", this::createTopic);
+        var unfenced = image.brokers().all().stream().filter(b -> !b.isFenced()).count();
+        if (unfenced < simulation.plan().nodes() && engine.nowMs() < 3_000) {
+            return;
+        }
+        var plan = simulation.plan();
+        var configs = new TreeMap<String, String>();
+        configs.put("durability", plan.isFsync() ? "fsync" : "replicated");
+        configs.put("min.insync.replicas", Integer.toString(plan.minInsync()));
+        submit(
+                new ControllerCommand.CreateTopic(
+                        simulation.topicId(),
+                        ClusterSimulation.TOPIC,
+                        OptionalInt.of(plan.partitions()),
+                        OptionalInt.of(ClusterSimulationPlan.REPLICATION_FACTOR),
+                        configs,
+                        false,
+                        false),
+                this::traceOutcome);
+    }
+
+    /// Changes the level, and now and then at once back again.
+    void changeDurability() {
+        var isFsync = simulation.checker().isFsyncConfigured();
+        set("durability", isFsync ? "replicated" : "fsync", this::traceOutcome);
+        if (engine.nextInt(2) == 0) {
+            engine.schedule(
+                    5 + engine.nextInt(150),
+                    "level back",
+                    () -> {
+                        if (simulation.net().isFaulty()) {
+                            set("durability", isFsync ? "fsync" : "replicated", this::traceOutcome);
+                        }
+                    });
+        }
+    }
+
+    /// Asks for another minimum; for a lower one only while every copy is sound, as the members
+    /// that the lower minimum gives up may hold the only good one.
+    void changeMinInsync() {
+        Integer minInsync = 1 + engine.nextInt(3);
+        if (minInsync < simulation.checker().minInsync()
+                && simulation.checker().isAnyReplicaImpaired()) {
+            return;
+        }
+        pendingMinInsync.add(minInsync);
+        set(
+                "min.insync.replicas",
+                minInsync.toString(),
+                outcome -> {
+                    traceOutcome(outcome);
+                    if (!(outcome instanceof CommandOutcome.Unknown)) {
+                        pendingMinInsync.remove(minInsync);
+                    }
+                });
+    }
+
+    /// The lowest minimum that the topic may still be given.
+    OptionalInt lowestPendingMinInsync() {
+        return pendingMinInsync.stream().mapToInt(Integer::intValue).min();
+    }
+
+    /// The topic is left as it can be healed with any two replicas; asked for until it is so.
+    void restoreMinInsync() {
+        var minInsync = Integer.toString(simulation.plan().minInsync());
+        var now =
+                simulation
+                        .quorum()
+                        .reference()
+                        .configs()
+                        .resolve(simulation.topicId(), "min.insync.replicas");
+        if (!now.equals(Optional.of(minInsync))) {
+            set("min.insync.replicas", minInsync, this::traceOutcome);
+            engine.schedule(RETRY_MS, "settle", this::restoreMinInsync);
+        }
+    }
+
+    private void set(String key, String value, Consumer<CommandOutcome> caller) {
+        SortedMap<String, Optional<String>> changes = new TreeMap<>();
+        changes.put(key, Optional.of(value));
+        engine.trace("operator: " + key + "=" + value);
+        submit(
+                new ControllerCommand.AlterTopic(
+                        new ControllerCommand.TopicRef.ById(simulation.topicId()),
+                        OptionalInt.empty(),
+                        changes,
+                        false),
+                caller);
+    }
+
+    void electPreferred() {
+        var partitions = new TreeSet<TopicIdPartition>();
+        for (int partition = 0; partition < simulation.plan().partitions(); partition++) {
+            partitions.add(new TopicIdPartition(simulation.topicId(), partition));
+        }
+        submit(
+                new ControllerCommand.ElectLeaders(
+                        partitions, ControllerCommand.ElectionKind.PREFERRED),
+                this::traceOutcome);
+    }
+
+    /// Asks whoever is the active controller, if there is one.
+    void submit(ControllerCommand command, Consumer<CommandOutcome> caller) {
+        for (var node : simulation.nodes()) {
+            var voter = node.voter();
+            var controller = voter == null ? null : voter.controller();
+            if (controller != null && controller.isActive() && !node.isPaused()) {
+                engine.scheduleOn(
+                        node,
+                        1 + engine.nextInt(10),
+                        "operator",
+                        () -> controller.submit(command, caller));
+                return;
+            }
+        }
+    }
+
+    private void traceOutcome(CommandOutcome outcome) {
+        engine.trace("operator hears " + outcome);
+    }
+}

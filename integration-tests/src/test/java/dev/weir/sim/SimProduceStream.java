@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.client.core.ProduceAck;
+import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceOutcome;
+
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
+
+/// A produce stream of a client to one life of a node, with the part of the service that a node has
+/// between the stream and the partition: ordered both ways while it lasts. Requests that are on
+/// their way when it breaks may still be carried out.
+final class SimProduceStream {
+
+    private static final long CREDIT_BYTES = 64 << 10;
+    private static final long DEADLINE_MS = 4_000;
+    private static final RuntimeException RETRY = new IllegalStateException("retry");
+    private static final RuntimeException REJECTED = new IllegalStateException("refused");
+
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
+    private final SimProducer producer;
+    private final SimNode node;
+    private final long streamId;
+    private long nodeRunId;
+    private boolean isClosed;
+
+    SimProduceStream(
+            ClusterSimulation simulation, SimProducer producer, String node, long streamId) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+        this.producer = producer;
+        this.node = simulation.node(Integer.parseInt(node.substring("node".length())));
+        this.streamId = streamId;
+    }
+
+    SimNode node() {
+        return node;
+    }
+
+    void open() {
+        nodeRunId = node.runId();
+        if (!node.isUp()) {
+            breakAfter(2 + engine.nextInt(20), "connection refused");
+        } else if (!isConnected()) {
+            breakAfter(300 + engine.nextInt(700), "connect timeout");
+        } else {
+            engine.scheduleOn(
+                    node,
+                    simulation
+                            .net()
+                            .orderedMs(SimNetwork.CLIENTS, node.id(), SimNetwork.LANE_CLIENT),
+                    "stream opens",
+                    () -> toClient(() -> producer.onStreamOpened(streamId, CREDIT_BYTES)));
+        }
+    }
+
+    private boolean isConnected() {
+        return simulation.net().isOpen(SimNetwork.CLIENTS, node.id());
+    }
+
+    /// Given up by the client.
+    void close() {
+        isClosed = true;
+    }
+
+    /// The connection breaks, and the client hears of it.
+    void breakAfter(long delayMs, String reason) {
+        engine.schedule(
+                delayMs,
+                "stream breaks",
+                () -> {
+                    if (!isClosed) {
+                        isClosed = true;
+                        producer.onStreamEnded(streamId, reason);
+                    }
+                });
+    }
+
+    void send(long requestId, int partition, byte[] bytes, int requestBytes) {
+        if (!isConnected()) {
+            breakAfter(200 + engine.nextInt(800), "no answer");
+            return;
+        }
+        if (node.runId() != nodeRunId) {
+            return;
+        }
+        engine.scheduleOn(
+                node,
+                simulation.net().orderedMs(SimNetwork.CLIENTS, node.id(), SimNetwork.LANE_CLIENT),
+                "produce",
+                () -> serve(requestId, partition, bytes, requestBytes));
+    }
+
+    private void serve(long requestId, int partition, byte[] bytes, int requestBytes) {
+        if (isClosed && engine.nextInt(2) == 0) {
+            return;
+        }
+        var broker = node.broker();
+        var local =
+                broker == null || !broker.isServing()
+                        ? null
+                        : broker.storage().local(simulation.partition(partition)).orElse(null);
+        if (local == null) {
+            respond(requestId, retriable(false, true, 50), requestBytes);
+            return;
+        }
+        local.produce(
+                new ProduceParams(
+                        ByteBuffer.wrap(bytes),
+                        Acks.ALL,
+                        OptionalInt.empty(),
+                        node.monotonicMs() + DEADLINE_MS),
+                outcome -> respond(requestId, map(partition, outcome), requestBytes));
+    }
+
+    private void respond(
+            long requestId, dev.weir.client.core.ProduceAttemptResult outcome, int requestBytes) {
+        if (node.isDying()) {
+            return;
+        }
+        toClient(() -> producer.onResponse(streamId, requestId, outcome, requestBytes));
+    }
+
+    private void toClient(Runnable arrival) {
+        if (isClosed) {
+            return;
+        }
+        if (!isConnected()) {
+            breakAfter(200 + engine.nextInt(800), "no answer");
+            return;
+        }
+        engine.schedule(
+                simulation.net().orderedMs(node.id(), SimNetwork.CLIENTS, SimNetwork.LANE_CLIENT),
+                "produce answer",
+                () -> {
+                    if (!isClosed) {
+                        arrival.run();
+                    }
+                });
+    }
+
+    private static dev.weir.client.core.ProduceAttemptResult retriable(
+            boolean isMaybeStored, boolean isWrongNode, long delayMs) {
+        return new dev.weir.client.core.ProduceAttemptResult.Retry(
+                isMaybeStored, isWrongNode, delayMs, RETRY);
+    }
+
+    /// What the wire between them makes of it.
+    private dev.weir.client.core.ProduceAttemptResult map(int partition, ProduceOutcome outcome) {
+        return switch (outcome) {
+            case ProduceOutcome.Accepted(var receipt) -> {
+                if (receipt.duplicate()) {
+                    simulation.counters().duplicatesAcknowledged++;
+                }
+                yield new dev.weir.client.core.ProduceAttemptResult.Accepted(
+                        new ProduceAck(
+                                receipt.baseOffset(),
+                                receipt.leaderEpoch(),
+                                receipt.durability().ordinal(),
+                                receipt.replicas(),
+                                receipt.durableReplicas(),
+                                receipt.logAppendTimeMs()));
+            }
+            case ProduceOutcome.Rejected(var hint, var isUnknown) -> {
+                if (!isUnknown) {
+                    producer.onRejected(partition, hint.leaderEpoch());
+                }
+                yield retriable(isUnknown, !isUnknown, 0);
+            }
+            case ProduceOutcome.NotEnoughReplicas _ -> retriable(false, false, 100);
+            case ProduceOutcome.Overloaded _, ProduceOutcome.LogDirFull _ ->
+                    retriable(false, false, 50);
+            case ProduceOutcome.TimedOut _ -> retriable(true, false, 0);
+            case ProduceOutcome.Closed(var isUnknown) -> retriable(isUnknown, !isUnknown, 50);
+            case ProduceOutcome.LogDirOffline(_, var isUnknown) -> retriable(isUnknown, true, 50);
+            case ProduceOutcome.OutOfOrderSequence _, ProduceOutcome.UnknownProducerId _ ->
+                    new dev.weir.client.core.ProduceAttemptResult.OutOfSequence(REJECTED);
+            case ProduceOutcome.ProducerFenced _ ->
+                    new dev.weir.client.core.ProduceAttemptResult.Fenced(REJECTED);
+            case ProduceOutcome.CorruptBatch _,
+                    ProduceOutcome.MissingKeys _,
+                    ProduceOutcome.OffsetMismatch _,
+                    ProduceOutcome.BatchTooLarge _,
+                    ProduceOutcome.RecordTooLarge _,
+                    ProduceOutcome.DecompressedTooLarge _,
+                    ProduceOutcome.InvalidTimestamp _ -> {
+                simulation.checker().fail("A1", "a sound batch was refused: " + outcome);
+                yield new dev.weir.client.core.ProduceAttemptResult.Rejected(REJECTED);
+            }
+        };
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.metadata.quorum.peer.core.LogPosition;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// The durable state of a [SimRaftVoter]. Every write is durable at once.
+final class SimRaftStorage {
+
+    /// One entry of the log.
+    ///
+    /// @param id unique in the run
+    record Entry(long term, int id) {}
+
+    final List<Entry> log = new ArrayList<>();
+    long term;
+    @Nullable String votedFor;
+    int commitIndex = -1;
+    PersistedVoterState state = PersistedVoterState.EMPTY;
+
+    SimRaftStorage copy() {
+        var copy = new SimRaftStorage();
+        copy.log.addAll(log);
+        copy.term = term;
+        copy.votedFor = votedFor;
+        copy.commitIndex = commitIndex;
+        copy.state = state;
+        return copy;
+    }
+
+    LogPosition last() {
+        return log.isEmpty()
+                ? LogPosition.NONE
+                : new LogPosition(log.getLast().term(), log.size() - 1);
+    }
+
+    /// Returns whether the two logs have different committed entries at some index.
+    boolean contradicts(SimRaftStorage other) {
+        int index = Math.min(commitIndex, other.commitIndex);
+        return index >= 0 && !log.get(index).equals(other.log.get(index));
+    }
+}

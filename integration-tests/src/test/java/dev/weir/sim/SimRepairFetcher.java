@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
+
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/// Reads of other nodes' replicas, over the simulated network, for what is damaged on this one.
+///
+/// Whoever mends waits for a copy, and nothing here can wait: it is told that there is none, and
+/// looks again when the copy has come.
+final class SimRepairFetcher {
+
+    private static final int DEADLINE_MS = 2_000;
+    private static final int CACHE_TTL_MS = 1_000;
+
+    private record Request(int fromNode, TopicIdPartition partition, long offset, int maxBytes) {}
+
+    private record CachedResponse(long atMs, CompletableFuture<ByteBuffer> bytes) {}
+
+    private final ClusterSimulation simulation;
+    private final SimNode node;
+    private final long life;
+    private final Map<Request, CachedResponse> responses = new HashMap<>();
+    private final Set<Request> inFlight = new HashSet<>();
+    private Runnable onResponse = () -> {};
+    private boolean isRepairing;
+
+    SimRepairFetcher(ClusterSimulation simulation, SimNode node) {
+        this.simulation = simulation;
+        this.node = node;
+        this.life = node.runId();
+    }
+
+    /// @param listener that a copy has come, or cannot be had
+    void onResponse(Runnable listener) {
+        onResponse = listener;
+    }
+
+    /// Runs something that wants to wait for copies.
+    void runRepair(Runnable task) {
+        var nowMs = simulation.engine().nowMs();
+        responses.values().removeIf(response -> nowMs - response.atMs() > CACHE_TTL_MS);
+        isRepairing = true;
+        try {
+            task.run();
+        } finally {
+            isRepairing = false;
+        }
+    }
+
+    CompletableFuture<ByteBuffer> read(
+            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
+        var request = new Request(fromNode, partition, offset, maxBytes);
+        if (!isRepairing) {
+            simulation.counters().repairReads++;
+            return fetch(request);
+        }
+        var response = responses.get(request);
+        if (response != null) {
+            return response.bytes();
+        }
+        if (inFlight.add(request)) {
+            var bytes = fetch(request);
+            bytes.whenComplete(
+                    (_, _) -> {
+                        inFlight.remove(request);
+                        responses.put(
+                                request, new CachedResponse(simulation.engine().nowMs(), bytes));
+                        onResponse.run();
+                    });
+        }
+        return CompletableFuture.failedFuture(new IllegalStateException("not yet"));
+    }
+
+    private CompletableFuture<ByteBuffer> fetch(Request request) {
+        var response = new CompletableFuture<ByteBuffer>();
+        var from = simulation.node(request.fromNode());
+        var packet = SimNetwork.Packet.of(from, "read copy", () -> serve(from, request, response));
+        simulation.net().send(node.id(), from.id(), SimNetwork.LANE_CONTROL, packet);
+        simulation
+                .engine()
+                .scheduleOn(
+                        node,
+                        DEADLINE_MS,
+                        "copy deadline",
+                        () -> fail(response, "no answer in time"));
+        return response;
+    }
+
+    private void serve(SimNode from, Request request, CompletableFuture<ByteBuffer> response) {
+        var broker = from.broker();
+        if (broker == null || !broker.isServing()) {
+            return;
+        }
+        broker.storage()
+                .local(request.partition())
+                .ifPresent(
+                        local ->
+                                local.fetch(
+                                        new FetchParams(
+                                                request.offset(),
+                                                request.maxBytes(),
+                                                OptionalInt.empty(),
+                                                false,
+                                                true),
+                                        outcome -> send(from, outcome, response)));
+    }
+
+    private void send(SimNode from, FetchOutcome outcome, CompletableFuture<ByteBuffer> response) {
+        Runnable arrival;
+        if (outcome instanceof FetchOutcome.Data(var slice, _, _, _)) {
+            var source = slice.buffer();
+            var bytes = ByteBuffer.allocate(source.remaining()).put(source).flip();
+            slice.release();
+            arrival =
+                    bytes.hasRemaining()
+                            ? () -> response.complete(bytes.asReadOnlyBuffer())
+                            : () -> fail(response, "nothing committed there");
+        } else {
+            arrival = () -> fail(response, outcome.toString());
+        }
+        var packet =
+                SimNetwork.Packet.of(
+                        node,
+                        "copy",
+                        () -> {
+                            if (node.runId() == life) {
+                                arrival.run();
+                            }
+                        });
+        simulation.net().send(from.id(), node.id(), SimNetwork.LANE_CONTROL, packet);
+    }
+
+    private static void fail(CompletableFuture<ByteBuffer> response, String reason) {
+        response.completeExceptionally(new IllegalStateException(reason));
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.log.sim.SimulatedDisk;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.SplittableRandom;
+
+/// Disks that are put back as they were earlier, while their node is down; never so that no good
+/// copy is left.
+///
+/// Among the other faults these are disks of an earlier process of the node: the cluster knows them
+/// for what they are. A disk that was copied while the present process ran cannot be told from the
+/// right one. With such a one all nodes start anew when all is well again: it may lead for a
+/// moment, but what the others know to be committed stays.
+///
+/// What it draws is drawn aside, so that the seeds before it stay as they were.
+final class StaleDiskInjector {
+
+    private static final int BACKUP_INTERVAL_MS = 200;
+
+    /// Until every node has written down how far it knows records to be committed.
+    private static final long QUIET_MS = 4_000;
+
+    private static final long END_MS = ClusterSimulationPlan.END_MS + QUIET_MS + 20_000;
+
+    private final ClusterSimulation simulation;
+    private final SimulationEngine engine;
+    private final SplittableRandom random;
+    private final boolean isDuringFaults;
+    private final boolean isAtEnd;
+    private final SimNode backedUpNode;
+    private @Nullable SimulatedDisk backup;
+    private long backupRunId;
+
+    StaleDiskInjector(ClusterSimulation simulation) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+        this.random = engine.independentRandom(6);
+        var part = random.nextInt(8);
+        this.isDuringFaults = part < 4;
+        this.isAtEnd = part == 4 && simulation.plan().minInsync() > 1;
+        this.backedUpNode = simulation.node(1 + random.nextInt(simulation.plan().nodes()));
+    }
+
+    void start() {
+        if (isDuringFaults) {
+            engine.schedule(5_000 + random.nextInt(5_000), "old disk", this::restoreOldDisk);
+        }
+        if (isAtEnd) {
+            engine.schedule(5_000, "copy", this::takeBackup);
+        }
+    }
+
+    private void restoreOldDisk() {
+        if (!simulation.net().isFaulty()) {
+            return;
+        }
+        engine.schedule(500 + random.nextInt(5_000), "old disk", this::restoreOldDisk);
+        var node = simulation.node(1 + random.nextInt(simulation.plan().nodes()));
+        var earlier = node.earlierDisk();
+        if (earlier != null && simulation.checker().mayLoseDisk(node)) {
+            node.losePower(false);
+            node.restoreDisk(earlier, true);
+            engine.schedule(random.nextInt(3_000), "start", node::start);
+        }
+    }
+
+    /// Of each process the first copy is kept.
+    private void takeBackup() {
+        if (!simulation.net().isFaulty()) {
+            return;
+        }
+        engine.schedule(BACKUP_INTERVAL_MS, "copy", this::takeBackup);
+        if (backedUpNode.isUp()
+                && !backedUpNode.isDiskFailing()
+                && backedUpNode.runId() != backupRunId) {
+            backup = backedUpNode.disk().restarted();
+            backupRunId = backedUpNode.runId();
+        }
+    }
+
+    /// Runs the cluster on, if it is this seed's turn, and judges it.
+    void finish() {
+        var disk = backup;
+        if (disk == null || backedUpNode.runId() != backupRunId) {
+            return;
+        }
+        run(engine.nowMs() + QUIET_MS);
+        simulation.nodes().forEach(SimNode::crash);
+        backedUpNode.restoreDisk(disk, false);
+        for (var node : simulation.nodes()) {
+            engine.schedule(node == backedUpNode ? 0 : random.nextInt(150), "start", node::start);
+        }
+        run(END_MS);
+        if (simulation.checker().violation() == null) {
+            simulation.checker().checkFinalState();
+        }
+    }
+
+    private void run(long endMs) {
+        while (simulation.checker().violation() == null && engine.step(endMs)) {
+            simulation.checker().afterEachEvent();
+        }
+    }
+}

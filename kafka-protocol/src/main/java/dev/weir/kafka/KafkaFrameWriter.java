@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.kafka;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.MessageSizeAccumulator;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.protocol.Writable;
+import org.apache.kafka.common.utils.ByteUtils;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/// A message as the bytes that leave: its length, header and body. Long runs of bytes, which are
+/// records, are not copied; they stay where they are until they are sent.
+///
+/// **Threading:** one thread.
+final class KafkaFrameWriter implements Writable {
+
+    /// Up to this size bytes are copied: a part of its own costs more.
+    private static final int MAX_COPIED_BYTES = 8 << 10;
+
+    private final ByteBuf buffer;
+    private final List<ByteBuf> parts = new ArrayList<>(1);
+    private int partStart;
+
+    private KafkaFrameWriter(ByteBuf buffer) {
+        this.buffer = buffer;
+    }
+
+    /// Writes a message.
+    static List<ByteBuf> write(
+            ByteBufAllocator allocator,
+            ApiMessage header,
+            short headerVersion,
+            ApiMessage body,
+            short version) {
+        var cache = new ObjectSerializationCache();
+        var size = new MessageSizeAccumulator();
+        header.addSize(size, cache, headerVersion);
+        body.addSize(size, cache, version);
+        // What is copied after all needs room too; the buffer grows then.
+        var frame = new KafkaFrameWriter(allocator.ioBuffer(4 + size.sizeExcludingZeroCopy()));
+        try {
+            frame.buffer.writeInt(size.totalSize());
+            header.write(frame, cache, headerVersion);
+            body.write(frame, cache, version);
+            frame.endPart();
+            return frame.parts;
+        } catch (RuntimeException | Error e) {
+            frame.parts.forEach(ByteBuf::release);
+            throw e;
+        } finally {
+            frame.buffer.release();
+        }
+    }
+
+    private void endPart() {
+        int end = buffer.writerIndex();
+        if (end > partStart) {
+            parts.add(buffer.retainedSlice(partStart, end - partStart));
+            partStart = end;
+        }
+    }
+
+    @Override
+    public void writeByteBuffer(ByteBuffer bytes) {
+        if (bytes.remaining() <= MAX_COPIED_BYTES) {
+            buffer.writeBytes(bytes.duplicate());
+        } else {
+            endPart();
+            parts.add(Unpooled.wrappedBuffer(bytes.duplicate()));
+        }
+    }
+
+    @Override
+    public void writeByte(byte value) {
+        buffer.writeByte(value);
+    }
+
+    @Override
+    public void writeShort(short value) {
+        buffer.writeShort(value);
+    }
+
+    @Override
+    public void writeInt(int value) {
+        buffer.writeInt(value);
+    }
+
+    @Override
+    public void writeLong(long value) {
+        buffer.writeLong(value);
+    }
+
+    @Override
+    public void writeDouble(double value) {
+        buffer.writeDouble(value);
+    }
+
+    @Override
+    public void writeByteArray(byte[] bytes) {
+        buffer.writeBytes(bytes);
+    }
+
+    @Override
+    public void writeUnsignedVarint(int value) {
+        var rest = value;
+        while ((rest & ~0x7f) != 0) {
+            buffer.writeByte((rest & 0x7f) | 0x80);
+            rest >>>= 7;
+        }
+        buffer.writeByte(rest);
+    }
+
+    @Override
+    public void writeVarint(int value) {
+        writeUnsignedVarint((value << 1) ^ (value >> 31));
+    }
+
+    @Override
+    public void writeVarlong(long value) {
+        var bytes = ByteBuffer.allocate(10);
+        ByteUtils.writeVarlong(value, bytes);
+        buffer.writeBytes(bytes.flip());
+    }
+}

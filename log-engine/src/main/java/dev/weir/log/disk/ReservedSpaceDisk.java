@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.disk;
+
+import dev.weir.log.LogException;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// A disk that is full for records while others still have room: a node's small files, and the
+/// cluster's metadata on the same file system, without which no topic could be deleted to free
+/// space.
+///
+/// Files of the given suffixes refuse to grow into the last bytes, with
+/// [LogException.DiskFullException]; everything else passes. The free space is asked for once in
+/// [#CHECK_INTERVAL_BYTES] of growth, and at every refusal, so that freed space counts at once.
+///
+/// **Threading:** any thread.
+public final class ReservedSpaceDisk implements Disk {
+
+    /// Growth between two looks at the free space, in bytes.
+    static final long CHECK_INTERVAL_BYTES = 8L << 20;
+
+    private final Disk disk;
+    private final long reservedBytes;
+    private final List<String> suffixes;
+
+    /// What files may still grow before the next look. Guarded by this.
+    private long allowanceBytes;
+
+    /// @param disk what does the work
+    /// @param reservedBytes free bytes that are left to others
+    /// @param suffixes endings of the names that may not take them, when the file is made or
+    ///   opened: a renaming changes nothing
+    public ReservedSpaceDisk(Disk disk, long reservedBytes, String... suffixes) {
+        this.disk = disk;
+        this.reservedBytes = reservedBytes;
+        this.suffixes = List.of(suffixes);
+    }
+
+    @Override
+    public DiskFile create(Path file) {
+        return guarded(disk.create(file));
+    }
+
+    @Override
+    public DiskFile open(Path file) {
+        return guarded(disk.open(file));
+    }
+
+    private DiskFile guarded(DiskFile file) {
+        var name = file.path().toString();
+        return suffixes.stream().anyMatch(name::endsWith) ? new GuardedFile(file) : file;
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return disk.exists(path);
+    }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return disk.isDirectory(path);
+    }
+
+    @Override
+    public Optional<FileStatus> status(Path file) {
+        return disk.status(file);
+    }
+
+    @Override
+    public List<Path> list(Path directory) {
+        return disk.list(directory);
+    }
+
+    @Override
+    public void createDirectories(Path directory) {
+        disk.createDirectories(directory);
+    }
+
+    @Override
+    public void rename(Path from, Path to) {
+        disk.rename(from, to);
+    }
+
+    @Override
+    public void delete(Path path) {
+        disk.delete(path);
+    }
+
+    @Override
+    public void syncDirectory(Path directory) {
+        disk.syncDirectory(directory);
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return Math.max(0, disk.usableBytes(directory) - reservedBytes);
+    }
+
+    @Override
+    public Optional<Volume> volume(Path directory) {
+        return disk.volume(directory);
+    }
+
+    @Override
+    public Lock lock(Path directory) {
+        return disk.lock(directory);
+    }
+
+    private synchronized void checkGrowth(Path file, long growthBytes) {
+        if (growthBytes > allowanceBytes) {
+            var parent = file.getParent();
+            var freeBytes = disk.usableBytes(parent == null ? file : parent);
+            var usableBytes = Math.max(0, freeBytes - reservedBytes);
+            if (growthBytes > usableBytes) {
+                allowanceBytes = 0;
+                throw LogException.DiskFullException.nearlyFull(
+                        file, growthBytes, freeBytes, reservedBytes);
+            }
+            allowanceBytes = Math.min(usableBytes, growthBytes + CHECK_INTERVAL_BYTES);
+        }
+        allowanceBytes -= growthBytes;
+    }
+
+    private final class GuardedFile implements DiskFile {
+
+        private final DiskFile file;
+
+        /// The file is at least this large; saves a look at its size for each write.
+        private volatile long minSizeBytes;
+
+        private GuardedFile(DiskFile file) {
+            this.file = file;
+            this.minSizeBytes = file.sizeBytes();
+        }
+
+        @Override
+        public Path path() {
+            return file.path();
+        }
+
+        @Override
+        public long sizeBytes() {
+            return file.sizeBytes();
+        }
+
+        @Override
+        public void allocate(long fromBytes, long toBytes) {
+            checkGrowth(path(), toBytes - fromBytes);
+            file.allocate(fromBytes, toBytes);
+            minSizeBytes = toBytes;
+        }
+
+        @Override
+        public void write(long position, ByteBuffer... sources) {
+            var endBytes = position;
+            for (var source : sources) {
+                endBytes += source.remaining();
+            }
+            var growthBytes = endBytes - minSizeBytes;
+            if (growthBytes > 0) {
+                checkGrowth(path(), growthBytes);
+            }
+            file.write(position, sources);
+            if (growthBytes > 0) {
+                minSizeBytes = endBytes;
+            }
+        }
+
+        @Override
+        public int read(long position, ByteBuffer destination) {
+            return file.read(position, destination);
+        }
+
+        @Override
+        public void flush() {
+            file.flush();
+        }
+
+        @Override
+        public void trimTo(long sizeBytes) {
+            file.trimTo(sizeBytes);
+            minSizeBytes = Math.min(minSizeBytes, sizeBytes);
+        }
+
+        @Override
+        public MappedBytes map(long bytes) {
+            return file.map(bytes);
+        }
+
+        @Override
+        public void close() {
+            file.close();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.disk;
+
+import dev.weir.log.LogException;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// A file system of Linux, by `syncfs`.
+///
+/// Since Linux 5.8 the call tells of every error that the file system met since its descriptor was
+/// opened; before, there is no such volume.
+final class SyncfsVolume implements Disk.Volume {
+
+    private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
+
+    /// The system's calls. Looked up with the first volume: most nodes never have one.
+    @SuppressWarnings("restricted") // every JVM of Weir is started with access to native code
+    private static final class NativeCalls {
+
+        private static final Linker LINKER = Linker.nativeLinker();
+
+        static final MethodHandle OPEN =
+                LINKER.downcallHandle(
+                        LINKER.defaultLookup().findOrThrow("open"),
+                        FunctionDescriptor.of(
+                                ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
+                        Linker.Option.firstVariadicArg(2));
+        static final MethodHandle SYNCFS = ofDescriptor("syncfs");
+        static final MethodHandle CLOSE = ofDescriptor("close");
+
+        private static MethodHandle ofDescriptor(String name) {
+            return LINKER.downcallHandle(
+                    LINKER.defaultLookup().findOrThrow(name),
+                    FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+        }
+    }
+
+    private final Path directory;
+    private final FileChannel channel;
+    private final int descriptor;
+    private boolean closed; // guarded by this
+
+    /// @param channel of the directory
+    /// @param descriptor of the same
+    private SyncfsVolume(Path directory, FileChannel channel, int descriptor) {
+        this.directory = directory;
+        this.channel = channel;
+        this.descriptor = descriptor;
+    }
+
+    static Optional<Disk.Volume> open(Path directory) {
+        if (!syncfsReportsErrors(
+                System.getProperty("os.name", ""), System.getProperty("os.version", ""))) {
+            return Optional.empty();
+        }
+        FileChannel channel;
+        try {
+            channel = FileChannel.open(directory, StandardOpenOption.READ);
+        } catch (IOException e) {
+            throw IoExceptionMapper.of(directory, "open", e);
+        }
+        try (var arena = Arena.ofConfined()) {
+            // Read-only is 0 on every processor.
+            var descriptor =
+                    (int) NativeCalls.OPEN.invokeExact(arena.allocateFrom(directory.toString()), 0);
+            if (descriptor >= 0) {
+                return Optional.of(new SyncfsVolume(directory, channel, descriptor));
+            }
+            channel.close();
+            return Optional.empty();
+        } catch (Throwable e) {
+            throw new IllegalStateException("open " + directory, e);
+        }
+    }
+
+    static boolean syncfsReportsErrors(String system, String version) {
+        var parts = VERSION.matcher(version);
+        if (!system.equals("Linux") || !parts.matches()) {
+            return false;
+        }
+        var major = Integer.parseInt(parts.group(1));
+        return major > 5 || (major == 5 && Integer.parseInt(parts.group(2)) >= 8);
+    }
+
+    /// Where nothing but data was left to write, some file systems leave it in the device's own
+    /// cache: the flush of a directory empties that in any case.
+    @Override
+    public synchronized void flush() {
+        if (closed) {
+            throw new LogException.LogClosedException(directory);
+        }
+        int result;
+        try {
+            result = (int) NativeCalls.SYNCFS.invokeExact(descriptor);
+        } catch (Throwable e) {
+            throw new IllegalStateException("syncfs " + directory, e);
+        }
+        if (result != 0) {
+            throw IoExceptionMapper.ofFlush(
+                    directory, "syncfs", new IOException("The file system reports an error"));
+        }
+        try {
+            channel.force(true);
+        } catch (IOException e) {
+            throw IoExceptionMapper.ofFlush(directory, "syncfs", e);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        if (!closed) {
+            closed = true;
+            try {
+                channel.close();
+                var _ = (int) NativeCalls.CLOSE.invokeExact(descriptor);
+            } catch (Throwable e) {
+                throw new IllegalStateException("close " + directory, e);
+            }
+        }
+    }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.inspection;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogException;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.record.RecordBatch;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// Walks stored segments and checks all that can be checked of them: batch CRCs, offsets, epochs,
+/// the sidecar's identity, entries and end, and that segments follow one another.
+///
+/// **Threading:** one thread; waits for the disk.
+public final class LogInspector {
+
+    /// How far below the given directory partitions are looked for: more is a loop of links.
+    private static final int MAX_DEPTH = 8;
+
+    private final Disk disk;
+    private final InspectionVisitor visitor;
+    private long segments;
+    private long batches;
+    private long records;
+    private long bytes;
+    private long problems;
+
+    private LogInspector(Disk disk, InspectionVisitor visitor) {
+        this.disk = disk;
+        this.visitor = visitor;
+    }
+
+    /// What was seen.
+    ///
+    /// @param segments whole or damaged
+    /// @param batches valid ones that belong to a log
+    /// @param records in these batches
+    /// @param bytes size of these batches
+    /// @param problems told to the visitor
+    public record Summary(long segments, long batches, long records, long bytes, long problems) {}
+
+    /// Inspects a segment's file, a partition's directory, a data directory, or a directory above
+    /// data directories. What is no partition's by its name is passed over, such as a directory
+    /// that is being deleted.
+    ///
+    /// @throws LogException.MissingFileException if nothing of this name is there
+    /// @throws IllegalArgumentException if it is a file that is no segment
+    public static Summary inspect(Disk disk, Path path, InspectionVisitor visitor) {
+        var inspector = new LogInspector(disk, visitor);
+        inspector.inspect(path);
+        return new Summary(
+                inspector.segments,
+                inspector.batches,
+                inspector.records,
+                inspector.bytes,
+                inspector.problems);
+    }
+
+    private void inspect(Path path) {
+        if (!disk.exists(path)) {
+            throw new LogException.MissingFileException(path);
+        }
+        if (!disk.isDirectory(path)) {
+            var base = SegmentFileNames.offsetIn(nameOf(path), SegmentFileNames.LOG);
+            if (base.isEmpty()) {
+                throw new IllegalArgumentException("not a segment: " + path);
+            }
+            var directory = Optional.ofNullable(path.getParent()).orElse(Path.of(""));
+            inspectPartition(directory, List.of(base.getAsLong()));
+            return;
+        }
+        var bases = baseOffsetsIn(path);
+        if (bases.isEmpty()) {
+            inspectSubdirectories(path, 1);
+        } else {
+            inspectPartition(path, bases);
+        }
+    }
+
+    private void inspectSubdirectories(Path directory, int depth) {
+        for (var entry : disk.list(directory)) {
+            if (!disk.isDirectory(entry)) {
+                continue;
+            }
+            if (TopicIdPartition.ofDirectoryName(nameOf(entry)).isPresent()) {
+                inspectPartition(entry, baseOffsetsIn(entry));
+            } else if (depth < MAX_DEPTH) {
+                inspectSubdirectories(entry, depth + 1);
+            }
+        }
+    }
+
+    private static String nameOf(Path path) {
+        return String.valueOf(path.getFileName());
+    }
+
+    private List<Long> baseOffsetsIn(Path directory) {
+        return disk.list(directory).stream()
+                .map(path -> SegmentFileNames.offsetIn(nameOf(path), SegmentFileNames.LOG))
+                .flatMap(base -> base.stream().boxed())
+                .sorted()
+                .toList();
+    }
+
+    private void inspectPartition(Path directory, List<Long> bases) {
+        var previousEnd = SegmentInspector.End.none();
+        for (var i = 0; i < bases.size(); i++) {
+            var next = i + 1 < bases.size() ? bases.get(i + 1) : Long.MAX_VALUE;
+            previousEnd =
+                    new SegmentInspector(disk, directory, bases.get(i), next, countingVisitor())
+                            .run(previousEnd);
+        }
+    }
+
+    private InspectionVisitor countingVisitor() {
+        return new InspectionVisitor() {
+            @Override
+            public void segment(Path file, long baseOffset, String state) {
+                segments++;
+                visitor.segment(file, baseOffset, state);
+            }
+
+            @Override
+            public void batch(InspectedBatch header, RecordBatch batch) {
+                batches++;
+                records += header.recordCount();
+                bytes += header.sizeBytes();
+                visitor.batch(header, batch);
+            }
+
+            @Override
+            public void note(Path file, long position, String text) {
+                visitor.note(file, position, text);
+            }
+
+            @Override
+            public void problem(Path file, long position, String text) {
+                problems++;
+                visitor.problem(file, position, text);
+            }
+        };
+    }
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.salvage;
+
+import dev.weir.log.LogConfig;
+import dev.weir.log.LogException;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.segment.PartitionFiles;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.BatchValidator;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchBuilder;
+import dev.weir.record.RecordBatchFilter;
+import dev.weir.record.RecordBatchFormat;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+
+/// Carries out a [SalvagePlan] on the node that it names.
+///
+/// Local segments that are whole are moved, not copied. Everything between them is written into a
+/// staging directory from the plan's pieces. Lost offsets become a gap like those that compaction
+/// leaves, which consumers and followers skip. Batches without records mark the end of a gap and
+/// the start of each leader epoch in it.
+///
+/// Not thread-safe. All methods wait for the disk.
+public final class LogRebuilder {
+
+    /// Reads from a directory of another node as [SalvageableLog#read] does. May block.
+    @FunctionalInterface
+    public interface RemoteReader {
+
+        /// Returns the first batches of the piece, or no bytes if it has none.
+        ByteBuffer read(SalvagePlan.SourceRange sourceRange);
+    }
+
+    private record ReusedSegment(Path directory, long baseOffset) {}
+
+    private final PartitionFiles staging;
+    private final SalvagePlan plan;
+    private final Map<String, SalvageableLog> local = new HashMap<>();
+    private final RemoteReader remote;
+    private final LogConfig config;
+    private final List<ReusedSegment> reusedSegments = new ArrayList<>();
+    private @Nullable SealedSegmentWriter writer;
+    private long nextOffset;
+    private int epoch = -1;
+
+    /// @param staging a directory that does not exist yet
+    /// @param local the scans of this node that the plan was computed from
+    public LogRebuilder(
+            PartitionFiles staging,
+            SalvagePlan plan,
+            List<SalvageableLog> local,
+            RemoteReader remote,
+            LogConfig config) {
+        this.staging = staging;
+        this.plan = plan;
+        this.remote = remote;
+        this.config = config;
+        this.nextOffset = plan.startOffset();
+        local.forEach(log -> this.local.put(log.summary().directory(), log));
+    }
+
+    /// The staging directory.
+    public Path stagingDirectory() {
+        return staging.directory();
+    }
+
+    /// The end offset of the rebuilt log.
+    public long endOffset() {
+        return plan.endOffset();
+    }
+
+    /// Fills the staging directory and changes nothing else. Durable on return.
+    public void stage() {
+        staging.create();
+        try {
+            staging.writeLogStart(plan.startOffset());
+            plan.sourceRanges().forEach(this::stage);
+            finishSegmentAt(plan.endOffset());
+        } finally {
+            if (writer != null) {
+                writer.close();
+            }
+        }
+    }
+
+    private void stage(SalvagePlan.SourceRange sourceRange) {
+        var log = sourceRange.nodeId() == plan.nodeId() ? local.get(sourceRange.directory()) : null;
+        if (log != null) {
+            for (var segment : log.segments()) {
+                long from = Math.max(segment.baseOffset(), plan.startOffset());
+                long to = segment.knownEndOffset();
+                if (segment.isFullyIntact()
+                        && sourceRange.range().from() <= from
+                        && from < to
+                        && to <= sourceRange.range().to()) {
+                    copy(sourceRange, log, from);
+                    finishSegmentAt(from);
+                    reusedSegments.add(
+                            new ReusedSegment(log.files().directory(), segment.baseOffset()));
+                    nextOffset = to;
+                    epoch = segment.epochs().latestEpoch().orElse(epoch);
+                }
+            }
+            copyProducerSnapshots(log.files(), sourceRange.range());
+        }
+        copy(sourceRange, log, sourceRange.range().to());
+    }
+
+    private void copyProducerSnapshots(PartitionFiles from, OffsetRange range) {
+        for (long offset : from.producerSnapshots()) {
+            if (range.from() <= offset && offset <= range.to()) {
+                from.readProducerSnapshot(offset, ProducerStates.DEFAULT_MAX_PRODUCERS)
+                        .ifPresent(
+                                states ->
+                                        staging.writeProducerSnapshot(
+                                                offset, states.encodeSnapshot()));
+            }
+        }
+    }
+
+    private void copy(SalvagePlan.SourceRange sourceRange, @Nullable SalvageableLog log, long to) {
+        for (long from = Math.max(nextOffset, sourceRange.range().from());
+                from < to;
+                from = nextOffset) {
+            var rest =
+                    new SalvagePlan.SourceRange(
+                            new OffsetRange(from, to),
+                            sourceRange.nodeId(),
+                            sourceRange.directory());
+            var batches = (log == null ? remote.read(rest) : log.read(rest.range())).slice();
+            if (!batches.hasRemaining()) {
+                return;
+            }
+            for (int at = 0; at < batches.limit(); ) {
+                if (!(BatchValidator.checkStored(batches, at, batches.limit() - at)
+                                instanceof BatchValidationResult.Valid(var batch))
+                        || batch.baseOffset() < nextOffset
+                        || batch.nextOffset() > to
+                        || batch.leaderEpoch() < epoch) {
+                    throw new LogException.CorruptLogException(
+                            staging.directory(), at, "batches of " + rest, "one that does not fit");
+                }
+                markEpochsBelow(batch.baseOffset(), batch.leaderEpoch());
+                add(batch);
+                at += batch.sizeBytes();
+            }
+        }
+    }
+
+    /// Fills the log up to an offset and ends the segment there: no segment ends in a gap.
+    private void finishSegmentAt(long offset) {
+        if (nextOffset < offset) {
+            int lastEpoch =
+                    Math.max(Math.max(0, epoch), plan.epochs().epochAt(offset - 1).orElse(0));
+            markEpochsBelow(offset - 1, lastEpoch);
+            add(emptyBatch(offset - 1, lastEpoch));
+        }
+        finishSegment();
+    }
+
+    /// Followers derive the epoch history from the batches, so every epoch needs its first one.
+    private void markEpochsBelow(long offset, int maxEpoch) {
+        if (nextOffset == offset) {
+            return;
+        }
+        int current = plan.epochs().epochAt(nextOffset).orElse(-1);
+        for (var entry : plan.epochs().entries()) {
+            long at = Math.max(nextOffset, entry.startOffset());
+            int next = entry.leaderEpoch();
+            if (next > epoch && next >= current && next <= maxEpoch && at < offset) {
+                add(emptyBatch(at, next));
+            }
+        }
+    }
+
+    private void add(RecordBatch batch) {
+        if (writer != null
+                && writer.sizeBytes() + (long) batch.sizeBytes() > config.segmentBytes()) {
+            finishSegment();
+        }
+        if (writer == null) {
+            writer = new SealedSegmentWriter(staging, nextOffset, config.indexIntervalBytes());
+        }
+        writer.add(batch);
+        nextOffset = batch.nextOffset();
+        epoch = batch.leaderEpoch();
+    }
+
+    private void finishSegment() {
+        if (writer != null) {
+            writer.finish(nextOffset);
+            writer.close();
+            writer = null;
+        }
+    }
+
+    private static RecordBatch emptyBatch(long offset, int leaderEpoch) {
+        var builder = new RecordBatchBuilder(Compression.NONE, 1_024);
+        var _ =
+                builder.tryAppend(
+                        RecordBatchFormat.NO_TIMESTAMP_MS, (byte[]) null, null, List.of());
+        var empty =
+                RecordBatchFilter.filter(RecordBatch.at(builder.build(), 0), (_, _, _) -> false);
+        RecordBatch.stamp(empty, 0, offset, leaderEpoch);
+        return RecordBatch.at(empty, 0);
+    }
+
+    /// Makes the staged files the partition's log and moves the whole segments into it. Durable on
+    /// return. After a crash, every batch is in the partition's directory or in a quarantined one.
+    ///
+    /// @param log the partition's files; their directory has just been quarantined
+    /// @param quarantined where that directory is now
+    public void install(PartitionFiles log, Path quarantined) {
+        var disk = log.context().disk();
+        disk.rename(staging.directory(), log.directory());
+        log.syncEntries(true);
+        var sources = new LinkedHashSet<Path>();
+        for (var segment : reusedSegments) {
+            var from =
+                    log.withDirectory(
+                            segment.directory().equals(log.directory())
+                                    ? quarantined
+                                    : segment.directory());
+            long base = segment.baseOffset();
+            disk.rename(from.log(base), log.log(base));
+            disk.rename(from.sidecar(base), log.sidecar(base));
+            sources.add(from.directory());
+        }
+        log.syncEntries(false);
+        sources.forEach(disk::syncDirectory);
+    }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.segment;
+
+import dev.weir.log.LogException;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.BatchValidator;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFormat;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/// Headers of the batches of a segment, by position, from memory or through the channel.
+///
+/// **Threading:** one thread an instance.
+abstract class BatchHeaderReader implements AutoCloseable {
+
+    private static final int WINDOW_BYTES = 64 << 10;
+
+    private final Path path;
+
+    BatchHeaderReader(Path path) {
+        this.path = path;
+    }
+
+    /// The header of the batch at a position, checked for sanity: it and its batch end at or before
+    /// `end`. Valid until the next call.
+    ///
+    /// @throws LogException.CorruptLogException if there is no such batch
+    final RecordBatch at(int position, int end) {
+        var header = header(position, end);
+        if (header != null && isValid(header, position, end)) {
+            return header;
+        }
+        throw corrupt(header, position, end);
+    }
+
+    /// Like [#at], but accepts a header whose offsets or record count are corrupt.
+    final RecordBatch framedAt(int position, int end) {
+        var header = header(position, end);
+        if (header != null
+                && BatchValidator.checkFraming(header.buffer(), header.position(), end - position)
+                        instanceof BatchValidationResult.Valid) {
+            return header;
+        }
+        throw corrupt(header, position, end);
+    }
+
+    private LogException corrupt(@Nullable RecordBatch header, int position, int end) {
+        return new LogException.CorruptLogException(
+                path,
+                position,
+                "a batch that ends at or before " + end,
+                header == null ? "too few bytes" : header.toString());
+    }
+
+    private static boolean isValid(RecordBatch header, int position, int end) {
+        return BatchValidator.checkStoredHeader(header.buffer(), header.position(), end - position)
+                instanceof BatchValidationResult.Valid;
+    }
+
+    abstract @Nullable RecordBatch header(int position, int end);
+
+    @Override
+    public abstract void close();
+
+    /// Headers in a mapping. The caller holds the region.
+    static BatchHeaderReader mapped(Path path, MappedRegion region) {
+        var view = region.view();
+        return new BatchHeaderReader(path) {
+            @Override
+            @Nullable RecordBatch header(int position, int end) {
+                return position > end - RecordBatchFormat.HEADER_BYTES
+                        ? null
+                        : RecordBatch.peek(view, position);
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    /// Headers through the channel, a window at a time. The caller holds the segment.
+    static BatchHeaderReader channel(Path path, DiskFile file, ReadBufferPool buffers) {
+        return new ChannelReader(path, file, buffers);
+    }
+
+    private static final class ChannelReader extends BatchHeaderReader {
+
+        private final DiskFile file;
+        private final ReadBufferPool buffers;
+        private final ByteBuffer window;
+        private int windowPosition;
+
+        ChannelReader(Path path, DiskFile file, ReadBufferPool buffers) {
+            super(path);
+            this.file = file;
+            this.buffers = buffers;
+            this.window = buffers.acquire(WINDOW_BYTES).limit(0);
+        }
+
+        @Override
+        @Nullable RecordBatch header(int position, int end) {
+            if (position > end - RecordBatchFormat.HEADER_BYTES) {
+                return null;
+            }
+            if (position < windowPosition
+                    || position
+                            > windowPosition + window.limit() - RecordBatchFormat.HEADER_BYTES) {
+                window.clear().limit(Math.min(WINDOW_BYTES, end - position));
+                file.read(position, window);
+                window.flip();
+                windowPosition = position;
+                if (window.limit() < RecordBatchFormat.HEADER_BYTES) {
+                    return null;
+                }
+            }
+            return RecordBatch.peek(window, position - windowPosition);
+        }
+
+        @Override
+        public void close() {
+            buffers.release(window);
+        }
+    }
+}

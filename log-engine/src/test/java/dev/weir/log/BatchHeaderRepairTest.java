@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import static dev.weir.record.RecordBatchFormat.BATCH_LENGTH_POSITION;
+import static dev.weir.record.RecordBatchFormat.CRC_POSITION;
+import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
+import static dev.weir.record.RecordBatchFormat.LEADER_EPOCH_POSITION;
+import static dev.weir.record.RecordBatchFormat.MAGIC_POSITION;
+import static dev.weir.record.RecordBatchFormat.MAX_TIMESTAMP_POSITION;
+import static dev.weir.record.RecordBatchFormat.PRODUCER_ID_POSITION;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+
+/// A process was killed, and before the next one came the disk changed a bit in the beginning of a
+/// batch, which no checksum covers: base offset, length, leader epoch, magic.
+class BatchHeaderRepairTest {
+
+    private static final Path DIRECTORY = Path.of("/data");
+    private static final int BATCHES = 12;
+
+    /// Below the recovery point of `flushed`.
+    private static final int CHECKPOINTED_BATCHES = 4;
+
+    private static final int BATCH_BYTES = LogFixture.batch("00", 2).remaining();
+    private static final int BITS = CRC_POSITION * Byte.SIZE;
+
+    private final SimulatedDisk liveDisk = new SimulatedDisk();
+    private final LogFixture fixture = LogFixture.formatted(liveDisk, DIRECTORY);
+    private List<ByteBuffer> written = List.of();
+    private SimulatedDisk checkpointed = liveDisk;
+    private SimulatedDisk flushed = liveDisk;
+
+    /// Leaders change twice; the third one has begun to write just now.
+    @BeforeEach
+    void simulateProcessCrash() {
+        try (var directory = fixture.open();
+                var log = LogFixture.log(directory)) {
+            for (var i = 0; i < BATCHES; i++) {
+                if (i == CHECKPOINTED_BATCHES) {
+                    LogFixture.flush(log);
+                    directory.checkpoint();
+                }
+                log.append(LogFixture.batch("%02d".formatted(i), 2), i / 5, 0);
+            }
+            LogFixture.flush(log);
+            flushed = liveDisk.crashed(CrashPolicy.all());
+            directory.checkpoint();
+            checkpointed = liveDisk.crashed(CrashPolicy.all());
+            written = LogFixture.batches(log, 0, 10_000);
+        }
+    }
+
+    @Test
+    void repairsEveryHeaderBitBelowRecoveryPoint() {
+        for (var batch = 0; batch < BATCHES; batch++) {
+            for (var bit = 0; bit < BITS; bit++) {
+                assertThat(recoverAndRead(flipped(checkpointed, batch, bit)))
+                        .as("bit %d of batch %d", bit, batch)
+                        .isEqualTo(written);
+            }
+        }
+    }
+
+    @Test
+    void neverTruncatesOrChangesEpochAboveRecoveryPoint() {
+        var rejected = 0;
+        for (var batch = 0; batch < BATCHES; batch++) {
+            for (var bit = 0; bit < BITS; bit++) {
+                if (batch == BATCHES - 1 && isPlausible(bit)) {
+                    continue;
+                }
+                var disk = flipped(flushed, batch, bit);
+                try {
+                    assertThat(recoverAndRead(disk))
+                            .as("bit %d of batch %d", bit, batch)
+                            .isEqualTo(written);
+                } catch (LogException.CorruptLogException e) {
+                    assertThat(e).hasMessageContaining("EPOCH_UNCERTAIN");
+                    rejected++;
+                }
+            }
+        }
+        // The last two: which of them has changed, or to what, nobody can say.
+        assertThat(rejected).isLessThanOrEqualTo(2 * Integer.SIZE);
+    }
+
+    /// Whether the last batch may well have been written so: behind the gap of a compacted log, or
+    /// by the next leader. Nothing follows that says otherwise.
+    private static boolean isPlausible(int bit) {
+        var at = bit / Byte.SIZE;
+        return at < BATCH_LENGTH_POSITION || (at >= LEADER_EPOCH_POSITION && at < MAGIC_POSITION);
+    }
+
+    @Test
+    void epochHistoryRestoresEpochOfCorruptBatch() {
+        var raised = flipped(checkpointed, 3, LEADER_EPOCH_POSITION * Byte.SIZE + 3);
+        flip(raised, 4 * BATCH_BYTES - 1, 0);
+        try (var directory = fixture.on(raised).open();
+                var log = LogFixture.log(directory)) {
+            assertThat(log.logEndOffset()).isEqualTo(2 * BATCHES);
+            assertThat(LogFixture.batches(log, 8, 10_000)).isEqualTo(written.subList(4, BATCHES));
+            assertThatThrownBy(() -> log.read(6, 1, 8, true))
+                    .isInstanceOf(LogException.CorruptLogException.class);
+        }
+    }
+
+    @Test
+    void corruptBatchNextToCorruptLengthLosesNoOtherBatch() {
+        var disk = flipped(checkpointed, 5, BATCH_LENGTH_POSITION * Byte.SIZE + 7);
+        flip(disk, 5 * BATCH_BYTES - 1, 0);
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            assertThat(log.logEndOffset()).isEqualTo(2 * BATCHES);
+            assertThat(LogFixture.batches(log, 10, 10_000)).isEqualTo(written.subList(5, BATCHES));
+        }
+    }
+
+    @Test
+    void readResumesAfterBatchWithCorruptBaseOffset() {
+        var disk = checkpointed.crashed(CrashPolicy.all());
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            flip(disk, 2 * BATCH_BYTES + Long.BYTES - 1, 5);
+
+            assertThatThrownBy(() -> log.read(4, 1, 2 * BATCHES, true))
+                    .isInstanceOfSatisfying(
+                            LogException.CorruptLogException.class,
+                            corruption -> assertThat(corruption.nextOffset()).hasValue(6));
+        }
+    }
+
+    @Test
+    void truncatesOpenLogAfterBatchWithCorruptLength() {
+        var disk = checkpointed.crashed(CrashPolicy.all());
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            // The last before the cut, so that no entry of the index lies between them.
+            flip(disk, 6 * BATCH_BYTES + BATCH_LENGTH_POSITION, 7);
+
+            assertThat(log.truncateTo(14)).isEqualTo(14);
+            assertThat(LogFixture.batches(log, 0, 10_000)).isEqualTo(written.subList(0, 7));
+        }
+    }
+
+    @Test
+    void truncationEndsAtRequestedOffsetDespiteCorruptHeaderOnEitherSide() {
+        for (int batch = 6; batch <= 7; batch++) {
+            for (int bit = 0; bit < HEADER_BYTES * Byte.SIZE; bit++) {
+                var disk = checkpointed.crashed(CrashPolicy.all());
+                try (var directory = fixture.on(disk).open();
+                        var log = LogFixture.log(directory)) {
+                    flip(disk, batch * BATCH_BYTES + bit / Byte.SIZE, bit % Byte.SIZE);
+
+                    assertThat(log.truncateTo(14))
+                            .as("bit %d of batch %d", bit, batch)
+                            .isEqualTo(14);
+
+                    if (batch == 7 || bit < BITS) {
+                        assertThat(LogFixture.batches(log, 0, 10_000))
+                                .isEqualTo(written.subList(0, 7));
+                    } else {
+                        assertThatThrownBy(() -> log.read(12, 1, 14, true))
+                                .isInstanceOf(LogException.CorruptLogException.class);
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    void recoveryPointIsNotRecordedBeforeFirstEpochHistoryIsDurable() {
+        var disk = new SimulatedDisk();
+        var fresh = LogFixture.formatted(disk, DIRECTORY);
+        try (var directory = fresh.open();
+                var log = LogFixture.log(directory)) {
+            log.append(LogFixture.batch("00", 2), 0, 0);
+            LogFixture.flush(log);
+            directory.checkpoint();
+            var afterPowerLoss = disk.crashed(CrashPolicy.none());
+
+            flip(afterPowerLoss, LEADER_EPOCH_POSITION, 3);
+
+            assertThat(recoverAndRead(afterPowerLoss))
+                    .isEqualTo(LogFixture.batches(log, 0, 10_000));
+        }
+    }
+
+    @Test
+    void producerStatesAreRebuiltPastCorruptOffsetDeltaOrRecordCount() {
+        for (int field :
+                List.of(
+                        RecordBatchFormat.LAST_OFFSET_DELTA_POSITION,
+                        RecordBatchFormat.RECORD_COUNT_POSITION)) {
+            for (int bit = 0; bit < Integer.SIZE; bit++) {
+                var disk = new SimulatedDisk();
+                try (var directory = LogFixture.formatted(disk, DIRECTORY).open();
+                        var log = LogFixture.log(directory)) {
+                    // The second producer's only batch is truncated, which needs a rebuild.
+                    for (int sequence = 0; sequence < 3; sequence++) {
+                        log.append(LogFixture.batchOf(1, sequence, "a"), 0, 0);
+                    }
+                    log.append(LogFixture.batchOf(2, 0, "a"), 0, 0);
+                    LogFixture.flush(log);
+                    directory.checkpoint();
+                    flip(disk, field + bit / Byte.SIZE, bit % Byte.SIZE);
+
+                    assertThat(log.truncateTo(3)).isEqualTo(3);
+
+                    assertThat(log.producers().lastOffsets())
+                            .as("bit %d at %d", bit, field)
+                            .containsExactly(2L);
+                }
+            }
+        }
+    }
+
+    @Test
+    void corruptDurableBatchTruncatesNothingAboveRecoveryPoint() {
+        var recovered = flushed.crashed(CrashPolicy.all());
+        try (var directory = fixture.on(recovered).open();
+                var _ = LogFixture.log(directory)) {
+            // The sidecar says by now what there is; the recovery point is as low as it was.
+            assertCorruptionTruncatesNothing(recovered.crashed(CrashPolicy.all()));
+        }
+    }
+
+    private void assertCorruptionTruncatesNothing(SimulatedDisk sealed) {
+        for (var batch = 0; batch < CHECKPOINTED_BATCHES; batch++) {
+            for (var field : List.of(MAX_TIMESTAMP_POSITION, CRC_POSITION, PRODUCER_ID_POSITION)) {
+                var disk = flipped(sealed, batch, field * Byte.SIZE);
+                flip(disk, (batch + 1) * BATCH_BYTES - 1, 0);
+                try (var directory = fixture.on(disk).open();
+                        var log = LogFixture.log(directory)) {
+                    assertThat(log.logEndOffset()).isEqualTo(2 * BATCHES);
+                }
+            }
+        }
+    }
+
+    @Test
+    void repairsFramingInSegmentThatRecoverySkips() {
+        var closed = checkpointed.crashed(CrashPolicy.all());
+        recoverAndRead(closed);
+        for (var batch = 0; batch < BATCHES; batch++) {
+            for (var bit :
+                    List.of(
+                            BATCH_LENGTH_POSITION * Byte.SIZE + 8,
+                            MAGIC_POSITION * Byte.SIZE + 1)) {
+                assertThat(recoverAndRead(flipped(closed, batch, bit)))
+                        .as("bit %d of batch %d", bit, batch)
+                        .isEqualTo(written);
+            }
+        }
+    }
+
+    /// Nothing follows in its file that says where it ends; the next file does.
+    @Test
+    void repairsBaseOffsetOfSingleBatchSegment() {
+        var disk = new SimulatedDisk();
+        var segments = LogFixture.formatted(disk, DIRECTORY);
+        List<ByteBuffer> all;
+        try (var directory = segments.open();
+                var log = LogFixture.log(directory)) {
+            // Each fills a file.
+            for (var text : List.of("a", "b", "c")) {
+                log.append(LogFixture.batch(text.repeat(1_500), 1), 0, 0);
+            }
+            LogFixture.flush(log);
+            directory.checkpoint();
+            all = LogFixture.batches(log, 0, 10_000);
+        }
+        for (var bit = 0; bit < BATCH_LENGTH_POSITION * Byte.SIZE; bit++) {
+            var changed = disk.crashed(CrashPolicy.all());
+            var file =
+                    segments.partitionPath().resolve(SegmentFileNames.of(1, SegmentFileNames.LOG));
+            // Else the file would not be read.
+            changed.delete(file.resolveSibling(SegmentFileNames.of(1, SegmentFileNames.SIDECAR)));
+            assertThat(changed.corrupt(file, bit / Byte.SIZE, 1 << bit % Byte.SIZE)).isTrue();
+            try (var directory = segments.on(changed).open();
+                    var log = LogFixture.log(directory)) {
+                assertThat(LogFixture.batches(log, 0, 10_000)).as("bit %d", bit).isEqualTo(all);
+            }
+        }
+    }
+
+    /// The recovery point is written now and then; that a file was sealed is written with its
+    /// flush.
+    @Test
+    void sealedSegmentCorruptionIsNotTreatedAsTornTail() {
+        var disk = new SimulatedDisk();
+        var segments = LogFixture.formatted(disk, DIRECTORY);
+        try (var directory = segments.open();
+                var log = LogFixture.log(directory)) {
+            for (var text : List.of("a", "b", "c")) {
+                log.append(LogFixture.batch(text.repeat(1_500), 1), 0, 0);
+            }
+            LogFixture.flush(log);
+            var changed = disk.crashed(CrashPolicy.all());
+            var file =
+                    segments.partitionPath().resolve(SegmentFileNames.of(1, SegmentFileNames.LOG));
+            changed.corrupt(file, BATCH_LENGTH_POSITION + 3, 1 << 5);
+            changed.corrupt(file, 500, 1);
+
+            assertThatThrownBy(() -> LogFixture.log(segments.on(changed).open()))
+                    .isInstanceOf(LogException.CorruptLogException.class)
+                    .hasMessageContaining("DURABLE_BYTES_DAMAGED");
+        }
+    }
+
+    @Test
+    void headerRepairIsDurable() {
+        var disk = flipped(checkpointed, 3, MAGIC_POSITION * Byte.SIZE);
+
+        assertThat(recoverAndRead(disk)).isEqualTo(written);
+        // A power loss right after takes nothing of it.
+        var after = disk.crashed(CrashPolicy.none());
+
+        try (var file = after.open(segment());
+                var intact = checkpointed.open(segment())) {
+            assertThat(bytes(file)).isEqualTo(bytes(intact));
+        }
+    }
+
+    private static ByteBuffer bytes(DiskFile file) {
+        var bytes = ByteBuffer.allocate(BATCHES * BATCH_BYTES);
+        file.read(0, bytes);
+        return bytes.flip();
+    }
+
+    private List<ByteBuffer> recoverAndRead(SimulatedDisk disk) {
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            return LogFixture.batches(log, 0, 10_000);
+        }
+    }
+
+    private Path segment() {
+        return fixture.partitionPath().resolve(SegmentFileNames.of(0, SegmentFileNames.LOG));
+    }
+
+    private SimulatedDisk flipped(SimulatedDisk intact, int batch, int bit) {
+        var disk = intact.crashed(CrashPolicy.all());
+        flip(disk, batch * BATCH_BYTES + bit / Byte.SIZE, bit % Byte.SIZE);
+        return disk;
+    }
+
+    private void flip(SimulatedDisk disk, int position, int bit) {
+        assertThat(disk.corrupt(segment(), position, 1 << bit)).isTrue();
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
+import dev.weir.log.sim.DiskOperation;
+import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/// Many logs get their first records at a time.
+class GroupFlushTest {
+
+    private static final Path DATA = Path.of("/data");
+    private static final int NEW_LOGS = 30;
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final LogFixture fixture = LogFixture.formatted(disk, DATA);
+    private final LogDirectory directory =
+            fixture.open(LogFixture.BUDGETS.withMaxOpenFiles(20), Runnable::run);
+    private final List<PartitionLog> first = open(directory, 0, LogDirectory.GROUP_FLUSH_MIN_LOGS);
+    private final List<PartitionLog> logs =
+            open(directory, LogDirectory.GROUP_FLUSH_MIN_LOGS, NEW_LOGS);
+
+    private static List<PartitionLog> open(LogDirectory directory, int from, int count) {
+        return IntStream.range(from, from + count)
+                .mapToObj(i -> new TopicIdPartition(new UUID(1, 2), i))
+                .map(id -> PartitionLog.open(directory, id, LogFixture.SMALL, 0))
+                .toList();
+    }
+
+    private List<FlushTicket> begin() {
+        var tickets = new ArrayList<FlushTicket>();
+        for (var log : logs) {
+            log.append(LogFixture.batch("a", 3), 5, 0);
+            tickets.add(log.beginFlush().orElseThrow());
+        }
+        return tickets;
+    }
+
+    private List<FlushResult> complete(List<FlushTicket> tickets) {
+        return IntStream.range(0, logs.size())
+                .mapToObj(i -> logs.get(i).complete(tickets.get(i)))
+                .toList();
+    }
+
+    @Test
+    void oneFlushMakesAllNewLogsDurable() {
+        var tickets = begin();
+        assertThat(tickets).allMatch(FlushTicket::canGroupFlush);
+        var before = disk.operations();
+        var flushes = new ArrayList<DiskOperation>();
+        disk.observe(flushes::add);
+        directory.groupFlush(tickets);
+        flushes.removeIf(
+                operation ->
+                        switch (operation.kind()) {
+                            case FLUSH, SYNC_DIRECTORY, SYNC_ALL -> false;
+                            default -> true;
+                        });
+
+        assertThat(complete(tickets)).allMatch(FlushResult.Durable.class::isInstance);
+        assertThat(disk.operations()).isGreaterThan(before);
+        assertThat(flushes).hasSize(1);
+        for (var policy : List.of(CrashPolicy.none(), CrashPolicy.all())) {
+            var again = fixture.on(disk.crashed(policy)).open();
+            assertThat(open(again, LogDirectory.GROUP_FLUSH_MIN_LOGS, NEW_LOGS))
+                    .allMatch(log -> log.logEndOffset() == 3 && log.latestEpoch() == 5);
+        }
+    }
+
+    @Test
+    void fileSystemErrorFailsAllFlushes() {
+        var tickets = begin();
+        disk.inject(
+                operation ->
+                        operation.kind() == DiskOperation.Kind.SYNC_ALL
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
+        directory.groupFlush(tickets);
+
+        assertThat(complete(tickets)).allMatch(FlushResult.Failed.class::isInstance);
+        assertThat(logs).allMatch(log -> log.durableEndOffset() == 0);
+        assertThat(directory.failure()).isPresent();
+    }
+
+    /// An error of theirs may have been told to somebody else before the volume was opened.
+    @Test
+    void logsOpenedBeforeVolumeFlushIndividually() {
+        first.getFirst().append(LogFixture.batch("a", 1), 1, 0);
+
+        assertThat(first.getFirst().beginFlush().orElseThrow().canGroupFlush()).isFalse();
+    }
+
+    @Test
+    void onlyFirstFlushOfLogIsGrouped() {
+        var tickets = begin();
+        directory.groupFlush(tickets);
+        complete(tickets);
+        logs.getFirst().append(LogFixture.batch("b", 1), 5, 0);
+
+        assertThat(logs.getFirst().beginFlush().orElseThrow().canGroupFlush()).isFalse();
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.server.config.AbstractKafkaConfig;
+import org.apache.kafka.storage.internals.log.LogConfig;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// What `docs/from-kafka.md` says of Kafka's settings, by Kafka's own definitions, which only this
+/// module's tests have. What it says of Weir is run in `broker-node`.
+class KafkaMigrationGuideConfigTest {
+
+    private static final Path PAGE = Path.of("..", "docs", "from-kafka.md");
+    private static final Pattern SETTING = Pattern.compile("`([a-z]+(?:\\.[a-z]+)*)`");
+
+    private static final List<ConfigDef> DEFINITIONS =
+            List.of(
+                    AbstractKafkaConfig.CONFIG_DEF,
+                    LogConfig.configDefCopy(),
+                    ProducerConfig.configDef(),
+                    ConsumerConfig.configDef(),
+                    AdminClientConfig.configDef());
+
+    /// The first cell of each row, with the whole row.
+    private record Row(String kafka, List<String> cells) {
+
+        List<String> settings() {
+            return SETTING.matcher(kafka).results().map(found -> found.group(1)).toList();
+        }
+    }
+
+    private static List<Row> rows() throws IOException {
+        return Files.readAllLines(PAGE).stream()
+                .filter(line -> line.startsWith("| `"))
+                .map(line -> List.of(line.substring(1).split("\\|", -1)))
+                .map(cells -> new Row(cells.getFirst(), cells))
+                .toList();
+    }
+
+    @Test
+    void documentedSettingsExistInKafkaUnlessMarkedRemoved() throws IOException {
+        var rows = rows().stream().filter(row -> !row.settings().isEmpty()).toList();
+
+        assertThat(rows).hasSizeGreaterThan(60);
+        for (var row : rows) {
+            boolean isRemoved = row.cells().toString().contains("Gone from Kafka");
+            assertThat(row.settings())
+                    .allSatisfy(
+                            name ->
+                                    assertThat(defaults(name).isEmpty())
+                                            .as(name)
+                                            .isEqualTo(isRemoved));
+        }
+    }
+
+    @Test
+    void documentedDefaultsMatchKafka() throws IOException {
+        var rows =
+                rows().stream()
+                        .filter(row -> row.cells().size() == 6 && row.cells().get(1).contains("`"))
+                        .toList();
+
+        assertThat(rows).hasSizeGreaterThan(30);
+        assertThat(rows)
+                .allSatisfy(
+                        row ->
+                                assertThat(defaults(row.settings().getFirst()))
+                                        .as(row.kafka())
+                                        .contains(row.cells().get(1).replace("`", "").strip()));
+    }
+
+    /// A name can be a broker's, a topic's and a client's setting, with a default for each.
+    private static List<String> defaults(String name) {
+        return DEFINITIONS.stream()
+                .flatMap(definition -> Stream.ofNullable(definition.configKeys().get(name)))
+                .map(key -> text(key.defaultValue))
+                .toList();
+    }
+
+    private static String text(Object value) {
+        return value instanceof List<?> list
+                ? String.join(",", list.stream().map(String::valueOf).toList())
+                : String.valueOf(value);
+    }
+}

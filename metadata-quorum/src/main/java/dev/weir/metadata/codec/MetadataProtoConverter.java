@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.codec;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.MalformedMetadataException;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.v1.LeaderAndIsr;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// The values inside records, commands and outcomes to protobuf and back. Sentinels of the wire
+/// format end here, and so does what no record may hold: reading it is a
+/// [MalformedMetadataException], or an [IllegalArgumentException] of the value itself.
+public final class MetadataProtoConverter {
+
+    /// Bytes of a 128-bit id, big-endian.
+    private static final int ID_BYTES = 16;
+
+    private MetadataProtoConverter() {}
+
+    /// The 16 bytes of an id.
+    public static ByteString bytes(UUID id) {
+        return bytes(List.of(id));
+    }
+
+    /// The bytes of ids, one after another.
+    public static ByteString bytes(List<UUID> ids) {
+        var buffer = ByteBuffer.allocate(ids.size() * ID_BYTES);
+        ids.forEach(
+                id ->
+                        buffer.putLong(id.getMostSignificantBits())
+                                .putLong(id.getLeastSignificantBits()));
+        return ByteString.copyFrom(buffer.flip());
+    }
+
+    /// The id that 16 bytes are.
+    public static UUID id(ByteString bytes) {
+        if (bytes.size() != ID_BYTES) {
+            throw new MalformedMetadataException(
+                    "an id of " + bytes.size() + " bytes instead of " + ID_BYTES);
+        }
+        return ids(bytes).getFirst();
+    }
+
+    /// The ids that follow one another in `bytes`.
+    public static List<UUID> ids(ByteString bytes) {
+        if (bytes.size() % ID_BYTES != 0) {
+            throw new MalformedMetadataException(
+                    "ids of " + bytes.size() + " bytes, no multiple of " + ID_BYTES);
+        }
+        var buffer = bytes.asReadOnlyByteBuffer();
+        var ids = new ArrayList<UUID>(bytes.size() / ID_BYTES);
+        while (buffer.hasRemaining()) {
+            ids.add(new UUID(buffer.getLong(), buffer.getLong()));
+        }
+        return ids;
+    }
+
+    /// A node's number: at least 1.
+    public static int node(int nodeId) {
+        if (nodeId < 1) {
+            throw new MalformedMetadataException("node " + nodeId);
+        }
+        return nodeId;
+    }
+
+    /// A count, epoch or index: at least 0.
+    public static int nonNegative(int value, String fieldName) {
+        return Math.toIntExact(nonNegative((long) value, fieldName));
+    }
+
+    /// The same for 64 bits.
+    public static long nonNegative(long value, String fieldName) {
+        if (value < 0) {
+            throw new MalformedMetadataException(fieldName + " " + value);
+        }
+        return value;
+    }
+
+    /// A partition's name.
+    public static dev.weir.metadata.v1.TopicPartition proto(TopicIdPartition partition) {
+        return dev.weir.metadata.v1.TopicPartition.newBuilder()
+                .setTopicId(bytes(partition.topicId()))
+                .setPartition(partition.partition())
+                .build();
+    }
+
+    /// The names of several partitions.
+    public static List<dev.weir.metadata.v1.TopicPartition> proto(
+            Collection<TopicIdPartition> partitions) {
+        return partitions.stream().map(MetadataProtoConverter::proto).toList();
+    }
+
+    /// The partition of that name.
+    public static TopicIdPartition partition(dev.weir.metadata.v1.TopicPartition proto) {
+        return new TopicIdPartition(
+                id(proto.getTopicId()), nonNegative(proto.getPartition(), "partition"));
+    }
+
+    /// The partitions of those names.
+    public static SortedSet<TopicIdPartition> partitions(
+            List<dev.weir.metadata.v1.TopicPartition> protos) {
+        var partitions = new TreeSet<TopicIdPartition>();
+        protos.forEach(proto -> partitions.add(partition(proto)));
+        return partitions;
+    }
+
+    /// A partition as it begins.
+    public static dev.weir.metadata.v1.PartitionCreated proto(PartitionCreated created) {
+        var state = created.state();
+        var proto =
+                dev.weir.metadata.v1.PartitionCreated.newBuilder()
+                        .setTopicId(bytes(created.topicId()))
+                        .setPartition(created.partition())
+                        .addAllReplicas(state.replicas())
+                        .setDirectories(bytes(state.directories()))
+                        .setLeaderAndIsr(
+                                proto(
+                                        PartitionChanged.to(
+                                                created.topicId(), created.partition(), state),
+                                        state.leader()));
+        if (!state.deleted().equals(DeletionBoundary.NONE)) {
+            proto.setDeleted(proto(state.deleted()));
+        }
+        return proto.build();
+    }
+
+    /// What is deleted of a partition.
+    public static dev.weir.metadata.v1.RecordsDeleted proto(RecordsDeleted deletion) {
+        return dev.weir.metadata.v1.RecordsDeleted.newBuilder()
+                .setTopicId(bytes(deletion.topicId()))
+                .setPartition(deletion.partition())
+                .setDeleted(proto(deletion.deleted()))
+                .build();
+    }
+
+    /// What is deleted of a partition.
+    public static RecordsDeleted record(dev.weir.metadata.v1.RecordsDeleted proto) {
+        return new RecordsDeleted(
+                id(proto.getTopicId()), proto.getPartition(), record(proto.getDeleted()));
+    }
+
+    private static dev.weir.metadata.v1.DeletedRecords proto(DeletionBoundary deleted) {
+        return dev.weir.metadata.v1.DeletedRecords.newBuilder()
+                .setEndOffset(deleted.endOffset())
+                .setLeaderEpoch(deleted.leaderEpoch())
+                .build();
+    }
+
+    private static DeletionBoundary record(dev.weir.metadata.v1.DeletedRecords deleted) {
+        return new DeletionBoundary(deleted.getEndOffset(), deleted.getLeaderEpoch());
+    }
+
+    static dev.weir.metadata.v1.PartitionChanged proto(PartitionChanged changed) {
+        return dev.weir.metadata.v1.PartitionChanged.newBuilder()
+                .setTopicId(bytes(changed.topicId()))
+                .setPartition(changed.partition())
+                .setLeaderAndIsr(proto(changed, changed.leader()))
+                .build();
+    }
+
+    private static LeaderAndIsr proto(PartitionChanged changed, OptionalInt leader) {
+        return LeaderAndIsr.newBuilder()
+                .setLeader(leader.orElse(0))
+                .setLeaderEpoch(changed.leaderEpoch())
+                .setPartitionEpoch(changed.partitionEpoch())
+                .addAllIsr(changed.isr())
+                .addAllElr(changed.elr())
+                .addAllRecovering(changed.recovering())
+                .setFsyncUnproven(changed.fsyncUnproven())
+                .setUncleanEpoch(changed.uncleanEpoch())
+                .build();
+    }
+
+    /// A partition as it begins.
+    public static PartitionCreated record(dev.weir.metadata.v1.PartitionCreated created) {
+        var change =
+                record(created.getTopicId(), created.getPartition(), created.getLeaderAndIsr());
+        return new PartitionCreated(
+                change.topicId(),
+                change.partition(),
+                new PartitionState(
+                        created.getReplicasList(),
+                        ids(created.getDirectories()),
+                        change.isr(),
+                        change.elr(),
+                        change.recovering(),
+                        change.leader(),
+                        change.leaderEpoch(),
+                        change.partitionEpoch(),
+                        change.fsyncUnproven(),
+                        change.uncleanEpoch(),
+                        record(created.getDeleted())));
+    }
+
+    static PartitionChanged record(dev.weir.metadata.v1.PartitionChanged changed) {
+        return record(changed.getTopicId(), changed.getPartition(), changed.getLeaderAndIsr());
+    }
+
+    private static PartitionChanged record(
+            ByteString topicId, int partition, LeaderAndIsr members) {
+        return new PartitionChanged(
+                id(topicId),
+                partition,
+                members.getLeader() == 0
+                        ? OptionalInt.empty()
+                        : OptionalInt.of(members.getLeader()),
+                members.getLeaderEpoch(),
+                members.getPartitionEpoch(),
+                members.getIsrList(),
+                members.getElrList(),
+                members.getRecoveringList(),
+                members.getFsyncUnproven(),
+                members.getUncleanEpoch());
+    }
+
+    /// What a configuration value is for.
+    public static dev.weir.metadata.v1.ConfigScope proto(ConfigScope scope) {
+        var proto = dev.weir.metadata.v1.ConfigScope.newBuilder();
+        return switch (scope) {
+            case ConfigScope.Cluster _ -> proto.setCluster(true).build();
+            case ConfigScope.Broker(var nodeId) -> proto.setBroker(nodeId).build();
+            case ConfigScope.Group(var name) -> proto.setGroup(name).build();
+            case ConfigScope.Topic(var topicId) -> proto.setTopicId(bytes(topicId)).build();
+        };
+    }
+
+    /// What a configuration value is for.
+    public static ConfigScope scope(dev.weir.metadata.v1.ConfigScope proto) {
+        return switch (proto.getScopeCase()) {
+            case CLUSTER -> new ConfigScope.Cluster();
+            case BROKER -> new ConfigScope.Broker(proto.getBroker());
+            case TOPIC_ID -> new ConfigScope.Topic(id(proto.getTopicId()));
+            case GROUP -> new ConfigScope.Group(proto.getGroup());
+            case SCOPE_NOT_SET -> throw new MalformedMetadataException("a value without a scope");
+        };
+    }
+
+    static dev.weir.metadata.v1.BrokerRegistered proto(BrokerRegistration registration) {
+        var proto =
+                dev.weir.metadata.v1.BrokerRegistered.newBuilder()
+                        .setNodeId(registration.nodeId())
+                        .setIncarnation(bytes(registration.incarnation()))
+                        .setRegistrationNumber(registration.registrationNumber())
+                        .setClientEndpoint(proto(registration.clientEndpoint()))
+                        .setInternalEndpoint(proto(registration.internalEndpoint()))
+                        .setRack(registration.rack().orElse(""))
+                        .setWeirVersionMin(registration.weirVersionMin())
+                        .setWeirVersionMax(registration.weirVersionMax());
+        registration.directories().forEach(directory -> proto.addDirectories(bytes(directory)));
+        return proto.build();
+    }
+
+    static BrokerRegistered record(dev.weir.metadata.v1.BrokerRegistered proto) {
+        return new BrokerRegistered(
+                new BrokerRegistration(
+                        proto.getNodeId(),
+                        id(proto.getIncarnation()),
+                        proto.getRegistrationNumber(),
+                        endpoint(proto.getClientEndpoint()),
+                        endpoint(proto.getInternalEndpoint()),
+                        Optional.of(proto.getRack()).filter(rack -> !rack.isEmpty()),
+                        proto.getDirectoriesList().stream()
+                                .map(MetadataProtoConverter::id)
+                                .toList(),
+                        proto.getWeirVersionMin(),
+                        proto.getWeirVersionMax()));
+    }
+
+    /// Where a node is reached.
+    public static dev.weir.metadata.v1.Endpoint proto(Endpoint endpoint) {
+        return dev.weir.metadata.v1.Endpoint.newBuilder()
+                .setHost(endpoint.host())
+                .setPort(endpoint.port())
+                .build();
+    }
+
+    /// Where a node is reached.
+    public static Endpoint endpoint(dev.weir.metadata.v1.Endpoint proto) {
+        return new Endpoint(proto.getHost(), proto.getPort());
+    }
+
+    /// A voter of the quorum.
+    public static dev.weir.metadata.v1.QuorumVoter proto(QuorumVoter voter) {
+        return dev.weir.metadata.v1.QuorumVoter.newBuilder()
+                .setNodeId(voter.nodeId())
+                .setDirectoryId(bytes(voter.directoryId()))
+                .setEndpoint(proto(voter.endpoint()))
+                .build();
+    }
+
+    /// A voter of the quorum.
+    public static QuorumVoter voter(dev.weir.metadata.v1.QuorumVoter proto) {
+        return new QuorumVoter(
+                proto.getNodeId(), id(proto.getDirectoryId()), endpoint(proto.getEndpoint()));
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.config;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.ConfigsImage;
+
+import java.util.UUID;
+
+/// Resolves the replication settings of topics. The result is the same on every node.
+public final class TopicReplicationConfig {
+
+    private static final int DEFAULT_REPLICATION_FACTOR = 3;
+
+    private TopicReplicationConfig() {}
+
+    /// Returns the replication factor of a new topic when neither the request nor the node's
+    /// configuration has one: 3, or the number of brokers that can take replicas if that is lower,
+    /// and at least 1. Fenced brokers count.
+    public static int defaultReplicationFactor(BrokersImage brokers) {
+        long usable = brokers.all().stream().filter(BrokerState::hasUsableDirectory).count();
+        return Math.clamp(usable, 1, DEFAULT_REPLICATION_FACTOR);
+    }
+
+    /// Replicas that must be in sync for `acks=all`: the topic's or the cluster's setting, else a
+    /// majority; never more than the topic has.
+    ///
+    /// @param configs what was set
+    /// @param topicId the topic
+    /// @param replicationFactor replicas of the partition
+    public static int minInsyncReplicas(ConfigsImage configs, UUID topicId, int replicationFactor) {
+        return configs.resolve(topicId, ConfigKeys.MIN_INSYNC_REPLICAS.name())
+                .map(value -> Math.min(Integer.parseInt(value), replicationFactor))
+                .orElseGet(() -> defaultMinInsync(replicationFactor));
+    }
+
+    /// Whether the topic's durability is `fsync`.
+    public static boolean isFsync(ConfigsImage configs, UUID topicId) {
+        return flushesEveryRecord(configs, topicId)
+                || configs.resolve(topicId, ConfigKeys.DURABILITY.name())
+                        .orElse(ConfigKeys.DURABILITY.defaultText())
+                        .equals(ConfigKeys.FSYNC);
+    }
+
+    /// Whether the topic has `flush.messages=1`, which overrides `durability`.
+    static boolean flushesEveryRecord(ConfigsImage configs, UUID topicId) {
+        return configs.explicitValue(
+                        new ConfigScope.Topic(topicId), ConfigKeys.FLUSH_MESSAGES.name())
+                .filter(value -> Long.parseLong(value) == 1)
+                .isPresent();
+    }
+
+    /// Returns `min.insync.replicas` of a topic for which it is not set: a majority of the
+    /// replicas.
+    public static int defaultMinInsync(int replicationFactor) {
+        return replicationFactor / 2 + 1;
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.config.TopicReplicationConfig;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
+import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.ConfigRemoved;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/// Decides [AlterConfigs], with what a new value does to partitions in the same batch.
+///
+/// - `min.insync.replicas`: where the ISR then has min(new value, replicas) members, the ELR is
+///   emptied: it only counts below the minimum.
+/// - `durability` to `fsync`: members count as before until a leader has proven that they are
+///   durable to its log end. To `replicated`: at once.
+///
+/// The first group configuration also raises the feature level, which every registered node must
+/// support. Until then, nodes can still be downgraded.
+final class AlterConfigsDecider {
+
+    private AlterConfigsDecider() {}
+
+    static ControllerDecision decide(AlterConfigs command, DecisionContext context) {
+        return switch (command.target()) {
+            case ConfigTarget.OfTopic(var name) ->
+                    context.image()
+                            .topics()
+                            .topic(name)
+                            .map(t -> decide(command, new ConfigScope.Topic(t.topicId()), context))
+                            .orElseGet(
+                                    () ->
+                                            ControllerDecision.reject(
+                                                    Code.UNKNOWN_TOPIC, "there is no such topic"));
+            case ConfigTarget.OfScope target -> decide(command, target.scope(), context);
+        };
+    }
+
+    private static ControllerDecision decide(
+            AlterConfigs command, ConfigScope scope, DecisionContext context) {
+        var rejection = checkScopeExists(scope, context.image());
+        if (rejection.isPresent()) {
+            return rejection.get();
+        }
+        var error = validate(scope, command.changes(), context);
+        if (error.isEmpty() && scope instanceof ConfigScope.Group group) {
+            error =
+                    GroupConfigKeys.findConflict(
+                            context.image().configs(), group, command.changes());
+        }
+        if (error.isPresent()) {
+            return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
+        }
+        var records = new ArrayList<>(records(scope, command.changes(), context));
+        if (scope instanceof ConfigScope.Group
+                && !records.isEmpty()
+                && featureLevel(context.image()) < GROUP_CONFIGS_LEVEL) {
+            var outdated = nodesBelow(GROUP_CONFIGS_LEVEL, context.image());
+            if (!outdated.isEmpty()) {
+                return ControllerDecision.reject(
+                        Code.UNSUPPORTED_VERSION,
+                        "group configurations need feature level %d; upgrade node(s) %s first"
+                                .formatted(GROUP_CONFIGS_LEVEL, outdated));
+            }
+            records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, GROUP_CONFIGS_LEVEL));
+        }
+        return ControllerDecision.accept(
+                command.validateOnly() ? List.of() : records, new CommandResult.Done());
+    }
+
+    private static int featureLevel(ClusterImage image) {
+        return image.features()
+                .getOrDefault(FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.WEIR_VERSION_LEVEL);
+    }
+
+    /// Includes nodes that are down, because they read the metadata when they return.
+    private static List<Integer> nodesBelow(int level, ClusterImage image) {
+        return image.brokers().all().stream()
+                .filter(broker -> broker.registration().weirVersionMax() < level)
+                .map(broker -> broker.nodeId())
+                .sorted()
+                .toList();
+    }
+
+    private static Optional<ControllerDecision> checkScopeExists(
+            ConfigScope scope, ClusterImage image) {
+        return switch (scope) {
+            case ConfigScope.Cluster _, ConfigScope.Group _ -> Optional.empty();
+            case ConfigScope.Broker(var nodeId) ->
+                    image.brokers().broker(nodeId).isPresent()
+                            ? Optional.empty()
+                            : Optional.of(
+                                    ControllerDecision.reject(
+                                            Code.UNKNOWN_BROKER, "there is no broker " + nodeId));
+            case ConfigScope.Topic(var topicId) ->
+                    image.topics().topic(topicId).isPresent()
+                            ? Optional.empty()
+                            : Optional.of(
+                                    ControllerDecision.reject(
+                                            Code.UNKNOWN_TOPIC_ID,
+                                            "there is no topic with id " + topicId));
+        };
+    }
+
+    /// What is wrong with the changes; removing a key needs only that the key exists.
+    static Optional<String> validate(
+            ConfigScope scope,
+            SortedMap<String, Optional<String>> changes,
+            DecisionContext context) {
+        return changes.entrySet().stream()
+                .flatMap(change -> validate(scope, change, context).stream())
+                .findFirst()
+                .or(
+                        () ->
+                                CompactionLagValidator.validate(
+                                        scope, changes, context.image().configs()));
+    }
+
+    private static Optional<String> validate(
+            ConfigScope scope,
+            Map.Entry<String, Optional<String>> change,
+            DecisionContext context) {
+        var key = change.getKey();
+        if (change.getValue().isPresent()) {
+            return context.configValidator().validate(scope, key, change.getValue().get());
+        }
+        var isKnown =
+                ConfigKeys.key(key).or(() -> GroupConfigKeys.key(key)).isPresent()
+                        || (context.image().configs().explicitValue(scope, key).isPresent()
+                                && !TopicDefaults.isReserved(key));
+        return isKnown
+                ? Optional.empty()
+                : context.configValidator()
+                        .validate(scope, key, "")
+                        .or(() -> Optional.of("a key that is to be removed does not exist"));
+    }
+
+    /// Records for the changes that change something, and for what follows from them.
+    static List<MetadataRecord> records(
+            ConfigScope scope,
+            SortedMap<String, Optional<String>> changes,
+            DecisionContext context) {
+        var records = new ArrayList<MetadataRecord>();
+        changes.forEach(
+                (key, value) -> {
+                    if (!context.image().configs().explicitValue(scope, key).equals(value)) {
+                        records.add(
+                                value.<MetadataRecord>map(text -> new ConfigSet(scope, key, text))
+                                        .orElseGet(() -> new ConfigRemoved(scope, key)));
+                    }
+                });
+        if (!records.isEmpty()) {
+            var after = context.image().with(records);
+            context.image().topics().all().stream()
+                    .filter(topic -> isAffected(scope, topic))
+                    .forEach(topic -> addPartitionChanges(topic, context.image(), after, records));
+        }
+        return records;
+    }
+
+    private static boolean isAffected(ConfigScope scope, TopicImage topic) {
+        return switch (scope) {
+            case ConfigScope.Cluster _ -> true;
+            case ConfigScope.Topic(var topicId) -> topic.topicId().equals(topicId);
+            case ConfigScope.Broker _, ConfigScope.Group _ -> false;
+        };
+    }
+
+    private static void addPartitionChanges(
+            TopicImage topic,
+            ClusterImage before,
+            ClusterImage after,
+            List<MetadataRecord> records) {
+        var topicId = topic.topicId();
+        var wasFsync = TopicReplicationConfig.isFsync(before.configs(), topicId);
+        var isFsync = TopicReplicationConfig.isFsync(after.configs(), topicId);
+        for (var partition = 0; partition < topic.partitions().size(); partition++) {
+            var state = topic.partitions().get(partition);
+            var rf = state.replicas().size();
+            var oldMin = TopicReplicationConfig.minInsyncReplicas(before.configs(), topicId, rf);
+            var newMin = TopicReplicationConfig.minInsyncReplicas(after.configs(), topicId, rf);
+            var next = state;
+            if (oldMin != newMin && state.isr().size() >= newMin) {
+                next = PartitionTransitions.withoutElr(next);
+            }
+            next =
+                    PartitionTransitions.withFsyncUnproven(
+                            next, isUnproven(state, wasFsync, isFsync));
+            if (!next.equals(state)) {
+                records.add(
+                        PartitionChanged.to(
+                                topicId,
+                                partition,
+                                PartitionTransitions.asSingleChange(state, next)));
+            }
+        }
+    }
+
+    private static boolean isUnproven(PartitionState state, boolean wasFsync, boolean isFsync) {
+        return isFsync && (state.fsyncUnproven() || !wasFsync);
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Decides [AlterTopic]: partitions only grow.
+final class AlterTopicDecider {
+
+    private AlterTopicDecider() {}
+
+    static ControllerDecision decide(AlterTopic command, DecisionContext context) {
+        var topic = TopicRefResolver.find(command.topic(), context.image());
+        return topic.isEmpty()
+                ? TopicRefResolver.rejectUnknown(command.topic())
+                : decide(command, topic.get(), context);
+    }
+
+    private static ControllerDecision decide(
+            AlterTopic command, TopicImage topic, DecisionContext context) {
+        var count = topic.partitions().size();
+        var total = command.totalPartitions().orElse(count);
+        if (total < count) {
+            return ControllerDecision.reject(
+                    Code.INVALID_PARTITIONS,
+                    total + " partitions; the topic has " + count + " and cannot shrink");
+        }
+        var scope = new ConfigScope.Topic(topic.topicId());
+        var error = AlterConfigsDecider.validate(scope, command.changes(), context);
+        if (error.isPresent()) {
+            return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
+        }
+        List<PartitionState> added = List.of();
+        if (total > count) {
+            var replicationFactor = topic.partitions().getFirst().replicas().size();
+            var brokers = context.usableBrokers();
+            if (replicationFactor > brokers.size()
+                    || !DecisionContext.isActive(brokers.getFirst())) {
+                return CreateTopicDecider.rejectReplicationFactor(
+                        "the topic's replication factor " + replicationFactor, brokers);
+            }
+            var placer = new ReplicaPlacer(context.image(), brokers, topic.partitions());
+            added =
+                    CreateTopicDecider.placeAll(
+                            placer, total - count, replicationFactor, context.settings());
+            if (added.isEmpty()) {
+                return CreateTopicDecider.rejectLimitExceeded(context.settings());
+            }
+        }
+        var records =
+                new ArrayList<MetadataRecord>(
+                        AlterConfigsDecider.records(scope, command.changes(), context));
+        records.addAll(CreateTopicDecider.partitionRecords(topic.topicId(), count, added));
+        return ControllerDecision.accept(
+                command.validateOnly() ? List.of() : records,
+                new CommandResult.TopicCreatedOrAltered(
+                        topic.topicId(), topic.name(), count, added));
+    }
+}

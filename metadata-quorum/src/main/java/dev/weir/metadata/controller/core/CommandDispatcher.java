@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+/// Sends each command to the file that decides it. Pure: equal arguments, equal decisions.
+final class CommandDispatcher {
+
+    private CommandDispatcher() {}
+
+    static ControllerDecision decide(ControllerCommand command, DecisionContext context) {
+        return switch (command) {
+            case ControllerCommand.Attributed(var inner, _) -> decide(inner, context);
+            case ControllerCommand.CreateTopic create -> CreateTopicDecider.decide(create, context);
+            case ControllerCommand.DeleteTopic delete -> DeleteTopicDecider.decide(delete, context);
+            case ControllerCommand.AlterTopic alter -> AlterTopicDecider.decide(alter, context);
+            case ControllerCommand.AlterConfigs alter -> AlterConfigsDecider.decide(alter, context);
+            case ControllerCommand.GetRegistration(var nodeId) ->
+                    RegisterBrokerDecider.currentRegistration(nodeId, context);
+            case ControllerCommand.RegisterBroker register ->
+                    RegisterBrokerDecider.decide(register, context);
+            case ControllerCommand.UnregisterBroker(var nodeId) ->
+                    UnregisterBrokerDecider.decide(nodeId, context);
+            case ControllerCommand.StartShutdown start ->
+                    ControlledShutdownDecider.decide(start, context);
+            case ControllerCommand.AllocateProducerIds allocate ->
+                    AllocateProducerIdsDecider.decide(allocate, context);
+            case ControllerCommand.AlterPartition alter ->
+                    AlterPartitionDecider.decide(alter, context);
+            case ControllerCommand.ConfirmFsync confirm ->
+                    ConfirmFsyncDecider.decide(confirm, context);
+            case ControllerCommand.ReportIncompleteLeader report ->
+                    IncompleteLeaderDemotion.decide(report, context);
+            case ControllerCommand.ReportLogEnds report ->
+                    LogEndReportDecider.decide(report, context);
+            case ControllerCommand.ReportFaultyReplicas(var nodeId, var process, _, _) ->
+                    IncarnationValidator.validate(nodeId, process, context)
+                            .orElseGet(() -> ControllerDecision.accept(new CommandResult.Done()));
+            case ControllerCommand.ReportFileConfigs report ->
+                    FileConfigReportDecider.decide(report, context);
+            case ControllerCommand.ElectLeaders elect -> RequestedElection.decide(elect, context);
+            case ControllerCommand.DeleteRecords delete ->
+                    DeleteRecordsDecider.decide(delete, context);
+            case ControllerCommand.ReportFailedDirectory report ->
+                    DirectoryFailureDecider.decide(report, context);
+            case ControllerCommand.VoterCommand voters ->
+                    throw new IllegalStateException("not for the core: " + voters);
+        };
+    }
+}

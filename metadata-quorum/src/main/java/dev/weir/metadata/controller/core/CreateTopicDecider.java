@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.config.TopicReplicationConfig;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// Decides [CreateTopic]. A repetition with the same topic id is answered as the first time.
+final class CreateTopicDecider {
+
+    private CreateTopicDecider() {}
+
+    static ControllerDecision decide(CreateTopic command, DecisionContext context) {
+        var nameError = validateName(command);
+        if (nameError.isPresent()) {
+            return ControllerDecision.reject(Code.INVALID_TOPIC_NAME, nameError.get());
+        }
+        var existing = context.image().topics().topic(command.name());
+        if (existing.isPresent()) {
+            return existing.get().topicId().equals(command.topicId())
+                    ? ControllerDecision.accept(result(existing.get()))
+                    : ControllerDecision.reject(
+                            Code.TOPIC_EXISTS, "topic '" + command.name() + "' already exists");
+        }
+        var partitions = command.partitions().orElse(context.settings().defaultPartitions());
+        if (partitions < 1) {
+            return ControllerDecision.reject(
+                    Code.INVALID_PARTITIONS, "a topic with " + partitions + " partitions");
+        }
+        var configError = validateConfigs(command, context);
+        if (configError.isPresent()) {
+            return ControllerDecision.reject(Code.INVALID_CONFIG, configError.get());
+        }
+        return place(command, partitions, context);
+    }
+
+    private static ControllerDecision place(
+            CreateTopic command, int partitions, DecisionContext context) {
+        var brokers = context.usableBrokers();
+        var replicationFactor =
+                command.replicationFactor()
+                        .orElse(
+                                TopicReplicationConfig.defaultReplicationFactor(
+                                        context.image().brokers()));
+        var isPossible =
+                replicationFactor >= 1
+                        && replicationFactor <= brokers.size()
+                        && DecisionContext.isActive(brokers.getFirst());
+        if (!isPossible) {
+            return rejectReplicationFactor("replication factor " + replicationFactor, brokers);
+        }
+        var placer = new ReplicaPlacer(context.image(), brokers);
+        var states = placeAll(placer, partitions, replicationFactor, context.settings());
+        if (states.isEmpty()) {
+            return rejectLimitExceeded(context.settings());
+        }
+        var records = new ArrayList<MetadataRecord>();
+        records.add(new TopicCreated(command.topicId(), command.name()));
+        records.addAll(partitionRecords(command.topicId(), 0, states));
+        var scope = new ConfigScope.Topic(command.topicId());
+        command.configs().forEach((key, value) -> records.add(new ConfigSet(scope, key, value)));
+        return ControllerDecision.accept(
+                command.validateOnly() ? List.of() : records,
+                new CommandResult.TopicCreatedOrAltered(
+                        command.topicId(), command.name(), 0, states));
+    }
+
+    /// @param requested what cannot be had
+    static ControllerDecision rejectReplicationFactor(String requested, List<BrokerState> brokers) {
+        var activeCount = brokers.stream().filter(DecisionContext::isActive).count();
+        var liveSuffix = activeCount < brokers.size() ? ", " + activeCount + " of them live" : "";
+        return ControllerDecision.reject(
+                Code.INVALID_REPLICATION_FACTOR,
+                requested + " with " + brokers.size() + " brokers" + liveSuffix);
+    }
+
+    /// @return as many states as asked for; none if they would exceed a limit
+    static List<PartitionState> placeAll(
+            ReplicaPlacer placer,
+            int partitions,
+            int replicationFactor,
+            ControllerSettings settings) {
+        if (partitions > settings.maxPartitionsPerBatch()) {
+            return List.of();
+        }
+        var states = new ArrayList<PartitionState>();
+        for (var partition = 0; partition < partitions; partition++) {
+            states.add(placer.place(replicationFactor));
+        }
+        return placer.maxReplicasPerBroker() > settings.maxReplicasPerBroker() ? List.of() : states;
+    }
+
+    static List<PartitionCreated> partitionRecords(
+            UUID topicId, int firstPartition, List<PartitionState> states) {
+        var records = new ArrayList<PartitionCreated>();
+        for (var state : states) {
+            records.add(new PartitionCreated(topicId, firstPartition + records.size(), state));
+        }
+        return records;
+    }
+
+    static ControllerDecision rejectLimitExceeded(ControllerSettings settings) {
+        return ControllerDecision.reject(
+                Code.LIMIT_EXCEEDED,
+                "more than "
+                        + settings.maxPartitionsPerBatch()
+                        + " partitions in one request, or more than "
+                        + settings.maxReplicasPerBroker()
+                        + " replicas on one broker");
+    }
+
+    private static CommandResult result(TopicImage topic) {
+        return new CommandResult.TopicCreatedOrAltered(
+                topic.topicId(), topic.name(), 0, topic.partitions());
+    }
+
+    private static Optional<String> validateName(CreateTopic command) {
+        var error = TopicNameValidator.validate(command.name());
+        if (error.isEmpty()
+                && TopicNameValidator.isInternal(command.name())
+                && !command.isInternal()) {
+            return Optional.of("Weir makes the topic '" + command.name() + "' itself");
+        }
+        return error;
+    }
+
+    private static Optional<String> validateConfigs(CreateTopic command, DecisionContext context) {
+        var changes = new TreeMap<String, Optional<String>>();
+        command.configs().forEach((key, value) -> changes.put(key, Optional.of(value)));
+        return AlterConfigsDecider.validate(
+                new ConfigScope.Topic(command.topicId()), changes, context);
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.ControllerCommand.DeleteRecords;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.RecordsDeleted;
+
+import java.util.ArrayList;
+import java.util.TreeSet;
+
+/// Decides [DeleteRecords], as much as one batch takes.
+///
+/// Only the leader epoch that vouches for an offset may have it deleted: so whoever leads in a
+/// later one was elected on an image that has the deletion.
+final class DeleteRecordsDecider {
+
+    private DeleteRecordsDecider() {}
+
+    static ControllerDecision decide(DeleteRecords command, DecisionContext context) {
+        var records = new ArrayList<MetadataRecord>();
+        var deleted = new TreeSet<TopicIdPartition>();
+        for (var entry : command.partitions().entrySet()) {
+            var id = entry.getKey();
+            var requested = entry.getValue();
+            var state = context.image().topics().partition(id);
+            if (state.isEmpty()
+                    || state.get().leaderEpoch() != requested.leaderEpoch()
+                    || records.size() == ControllerMaintenance.MAX_RECORDS) {
+                continue;
+            }
+            deleted.add(id);
+            if (requested.isBeyond(state.get().deleted())) {
+                records.add(new RecordsDeleted(id.topicId(), id.partition(), requested));
+            }
+        }
+        return ControllerDecision.accept(records, new CommandResult.Deleted(deleted));
+    }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.controller.core.ControllerCommand.DeleteTopic;
+import dev.weir.metadata.record.TopicDeleted;
+
+import java.util.List;
+
+/// Decides [DeleteTopic].
+final class DeleteTopicDecider {
+
+    private DeleteTopicDecider() {}
+
+    static ControllerDecision decide(DeleteTopic command, DecisionContext context) {
+        return TopicRefResolver.find(command.topic(), context.image())
+                .map(
+                        topic ->
+                                ControllerDecision.accept(
+                                        List.of(new TopicDeleted(topic.topicId())),
+                                        new CommandResult.TopicRemoved(
+                                                topic.topicId(), topic.name())))
+                .orElseGet(() -> TopicRefResolver.rejectUnknown(command.topic()));
+    }
+}

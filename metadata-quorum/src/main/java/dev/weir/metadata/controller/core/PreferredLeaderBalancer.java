@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.LeaderBalanceConfig;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Gives leaderships back to preferred leaders, from time to time, as Kafka does: a node that was
+/// away leads nothing, and nothing else would ever change that.
+///
+/// A node gets back what it can lead once more than a share of its partitions is led elsewhere; one
+/// that is stuck, stopping or drained gets nothing. Owned by the controller.
+final class PreferredLeaderBalancer {
+
+    private long lastCheckMs;
+
+    /// The first check comes one interval from now: nodes come back one after the other.
+    void start(long nowMs) {
+        lastCheckMs = nowMs;
+    }
+
+    /// Whether a check is due, before a context is made for it.
+    boolean isDue(ClusterImage image, long nowMs) {
+        return nowMs - lastCheckMs >= LeaderBalanceConfig.imbalanceCheckMs(image.configs());
+    }
+
+    /// @return changes for one batch; what it cannot take waits for the next tick
+    List<MetadataRecord> tick(DecisionContext context, long nowMs) {
+        if (!isDue(context.image(), nowMs)) {
+            return List.of();
+        }
+        var records = leadershipTransfers(context);
+        if (records.size() < ControllerMaintenance.MAX_RECORDS) {
+            lastCheckMs = nowMs;
+        }
+        return records;
+    }
+
+    private static List<MetadataRecord> leadershipTransfers(DecisionContext context) {
+        var imbalanced = imbalancedBrokers(context);
+        var records = new ArrayList<MetadataRecord>();
+        for (var topic : context.image().topics().all()) {
+            for (var partition = 0; partition < topic.partitions().size(); partition++) {
+                var state = topic.partitions().get(partition);
+                if (records.size() < ControllerMaintenance.MAX_RECORDS
+                        && imbalanced.contains(state.replicas().getFirst())) {
+                    var topicId = topic.topicId();
+                    var index = partition;
+                    RequestedElection.preferred(
+                                    new TopicIdPartition(topicId, index), state, context)
+                            .map(next -> PartitionTransitions.asSingleChange(state, next))
+                            .map(next -> PartitionChanged.to(topicId, index, next))
+                            .ifPresent(records::add);
+                }
+            }
+        }
+        return records;
+    }
+
+    /// Nodes of whose partitions too many are led elsewhere.
+    private static SortedSet<Integer> imbalancedBrokers(DecisionContext context) {
+        var preferred = new TreeMap<Integer, Integer>();
+        var ledElsewhere = new TreeMap<Integer, Integer>();
+        for (var topic : context.image().topics().all()) {
+            for (var state : topic.partitions()) {
+                var nodeId = state.replicas().getFirst();
+                preferred.merge(nodeId, 1, Integer::sum);
+                ledElsewhere.merge(nodeId, state.isLedBy(nodeId) ? 0 : 1, Integer::sum);
+            }
+        }
+        var percent = LeaderBalanceConfig.imbalancePercent(context.image().configs());
+        var imbalanced = new TreeSet<Integer>();
+        preferred.forEach(
+                (nodeId, count) -> {
+                    var moved = ledElsewhere.getOrDefault(nodeId, 0);
+                    if (100L * moved > percent * count) {
+                        imbalanced.add(nodeId);
+                    }
+                });
+        return imbalanced;
+    }
+}

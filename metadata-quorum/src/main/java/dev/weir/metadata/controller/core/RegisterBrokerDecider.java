@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.TopicReplicationConfig;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.DirectoryFailed;
+import dev.weir.metadata.record.DirectoryRestored;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// Decides [RegisterBroker]: one process of a node replaces the one before.
+///
+/// In the same batch every partition that the node led gets a new epoch, so that nothing the old
+/// process still does can count; a replica whose directory is gone, or whose page cache did not
+/// survive where the topic relied on it, leaves ISR and ELR (KIP-966, KIP-858).
+///
+/// A process that has a failed directory open says that an operator gave it back: it is restored in
+/// the same batch. What it holds is not certain, so the replica leaves ISR and ELR wherever another
+/// member has everything. Where there is none it stays, and may lead with what it kept: an unclean
+/// election, which the partition remembers.
+///
+/// Directories that a later process of the node has used are copies from before that, and lack what
+/// was written since: they leave in the same way. But what others have of it is not given up. The
+/// same goes for one that an earlier process had to do without.
+///
+/// A directory that this process has to do without counts as failed until one has it again.
+final class RegisterBrokerDecider {
+
+    private RegisterBrokerDecider() {}
+
+    /// Decides [ControllerCommand.GetRegistration].
+    static ControllerDecision currentRegistration(int nodeId, DecisionContext context) {
+        var failed =
+                context.image().brokers().broker(nodeId).stream()
+                        .flatMap(broker -> broker.failedDirectories().stream())
+                        .toList();
+        return ControllerDecision.accept(
+                new CommandResult.CurrentRegistration(registrationNumber(nodeId, context), failed));
+    }
+
+    /// Whether [#decide] responds to the command without registering a new process.
+    static boolean isRepeatedOrStale(RegisterBroker command, BrokersImage brokers) {
+        return brokers.broker(command.nodeId())
+                .map(BrokerState::registration)
+                .map(
+                        known ->
+                                known.incarnation().equals(command.incarnation())
+                                        || known.registrationNumber()
+                                                != command.replacesRegistration())
+                .orElse(command.replacesRegistration() != 0);
+    }
+
+    static ControllerDecision decide(RegisterBroker command, DecisionContext context) {
+        var level =
+                context.image()
+                        .features()
+                        .getOrDefault(
+                                FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.WEIR_VERSION_LEVEL);
+        if (level < command.weirVersionMin() || level > command.weirVersionMax()) {
+            return ControllerDecision.reject(
+                    Code.UNSUPPORTED_VERSION,
+                    "the cluster runs at level "
+                            + level
+                            + ", the build supports "
+                            + command.weirVersionMin()
+                            + " to "
+                            + command.weirVersionMax());
+        }
+        var conflictingOwner = otherOwner(command, context);
+        if (conflictingOwner.isPresent()) {
+            return ControllerDecision.reject(
+                    Code.WRONG_DIRECTORY,
+                    "a directory of this broker is registered by broker " + conflictingOwner.get());
+        }
+        var known = context.image().brokers().broker(command.nodeId());
+        if (known.isPresent() && known.get().incarnation().equals(command.incarnation())) {
+            return ControllerDecision.accept(
+                    new CommandResult.Registered(known.get().registration().registrationNumber()));
+        }
+        if (command.replacesRegistration() != registrationNumber(command.nodeId(), context)) {
+            return ControllerDecision.reject(
+                    Code.STALE_REGISTRATION,
+                    "registration "
+                            + registrationNumber(command.nodeId(), context)
+                            + " is current, not "
+                            + command.replacesRegistration());
+        }
+        return register(command, context);
+    }
+
+    private static ControllerDecision register(RegisterBroker command, DecisionContext context) {
+        var number = context.image().brokers().lastRegistrationNumber() + 1;
+        var records = new ArrayList<MetadataRecord>();
+        records.add(
+                new BrokerRegistered(
+                        new BrokerRegistration(
+                                command.nodeId(),
+                                command.incarnation(),
+                                number,
+                                command.clientEndpoint(),
+                                command.internalEndpoint(),
+                                command.rack(),
+                                command.directories(),
+                                command.weirVersionMin(),
+                                command.weirVersionMax())));
+        records.addAll(directoryChanges(command, context));
+        var unproven = unprovenDirectories(command, context);
+        var possiblyIncomplete = possiblyIncompleteDirectories(command, unproven, context);
+        var registered = context.with(context.image().with(records));
+        for (var topic : context.image().topics().all()) {
+            for (var partition = 0; partition < topic.partitions().size(); partition++) {
+                var state = topic.partitions().get(partition);
+                if (state.replicas().contains(command.nodeId())) {
+                    var id = new TopicIdPartition(topic.topicId(), partition);
+                    var next =
+                            nextState(id, state, command, unproven, possiblyIncomplete, registered);
+                    if (!next.equals(state)) {
+                        var change = PartitionTransitions.asSingleChange(state, next);
+                        records.add(PartitionChanged.to(topic.topicId(), partition, change));
+                    }
+                }
+            }
+        }
+        return ControllerDecision.accept(records, new CommandResult.Registered(number));
+    }
+
+    private static PartitionState nextState(
+            TopicIdPartition id,
+            PartitionState state,
+            RegisterBroker command,
+            Set<UUID> unproven,
+            Set<UUID> possiblyIncomplete,
+            DecisionContext registered) {
+        var nodeId = command.nodeId();
+        var next = state;
+        var directory = state.directoryOf(nodeId);
+        if (!command.directories().contains(directory)
+                || (possiblyIncomplete.contains(directory)
+                        && hasOtherCompleteReplica(state, nodeId, registered))) {
+            next = PartitionTransitions.withoutReplica(next, nodeId);
+        } else if ((isUnclean(id.topicId(), state, command, registered)
+                        || (possiblyIncomplete.contains(directory)
+                                && hasOtherRecoveringReplica(state, nodeId)))
+                && (state.isr().contains(nodeId) || state.elr().contains(nodeId))) {
+            next = PartitionTransitions.markRecovering(next, nodeId);
+        }
+        if (state.isLedBy(nodeId)) {
+            next = PartitionTransitions.withLeader(next, OptionalInt.empty());
+        }
+        if (unproven.contains(directory)
+                && next.leader().isEmpty()
+                && (next.isr().contains(nodeId) || next.elr().contains(nodeId))) {
+            next = PartitionTransitions.withUncleanLeader(next, OptionalInt.empty());
+        }
+        return PartitionLeaderElector.targetState(id, next, registered);
+    }
+
+    /// What becomes of directories that had failed, and of those that are not there now.
+    private static List<MetadataRecord> directoryChanges(
+            RegisterBroker command, DecisionContext context) {
+        var changes = new ArrayList<MetadataRecord>();
+        var failed = failedBefore(command, context);
+        for (var directory : command.directories()) {
+            var isOffline = command.offlineDirectories().contains(directory);
+            if (isOffline && !failed.contains(directory)) {
+                changes.add(new DirectoryFailed(command.nodeId(), directory));
+            } else if (!isOffline && failed.contains(directory) && isRestored(directory, command)) {
+                changes.add(new DirectoryRestored(command.nodeId(), directory));
+            }
+        }
+        return changes;
+    }
+
+    private static Set<UUID> possiblyIncompleteDirectories(
+            RegisterBroker command, Set<UUID> unproven, DecisionContext context) {
+        if (isStaleCopy(command, context)) {
+            return Set.copyOf(command.directories());
+        }
+        var possiblyIncomplete = new TreeSet<>(unproven);
+        possiblyIncomplete.addAll(command.staleDirectories());
+        return possiblyIncomplete;
+    }
+
+    /// Whether the process that was registered last is none that the directories know.
+    private static boolean isStaleCopy(RegisterBroker command, DecisionContext context) {
+        var known = context.image().brokers().broker(command.nodeId());
+        return !command.lastIncarnations().isEmpty()
+                && known.isPresent()
+                && !command.lastIncarnations().contains(known.get().incarnation());
+    }
+
+    /// Directories of the process that hold what may not be on their disks. One that only was not
+    /// there had been left in order, or says itself that it had failed.
+    private static SortedSet<UUID> unprovenDirectories(
+            RegisterBroker command, DecisionContext context) {
+        var unproven = new TreeSet<>(failedBefore(command, context));
+        unproven.removeAll(command.staleDirectories());
+        unproven.addAll(command.unprovenDirectories());
+        unproven.retainAll(command.directories());
+        unproven.removeAll(command.offlineDirectories());
+        return unproven;
+    }
+
+    /// Whether the process does not take for durable what is in memory only: it knows of the
+    /// failure, the directory was away, or the memory is of another boot.
+    private static boolean isRestored(UUID directory, RegisterBroker command) {
+        return command.unprovenDirectories().contains(directory)
+                || command.staleDirectories().contains(directory)
+                || !command.isSameBoot();
+    }
+
+    private static Set<UUID> failedBefore(RegisterBroker command, DecisionContext context) {
+        return context.image()
+                .brokers()
+                .broker(command.nodeId())
+                .<Set<UUID>>map(BrokerState::failedDirectories)
+                .orElse(Set.of());
+    }
+
+    private static boolean hasOtherCompleteReplica(
+            PartitionState state, int nodeId, DecisionContext context) {
+        return Stream.concat(state.isr().stream(), state.elr().stream())
+                .anyMatch(node -> node != nodeId && !context.hasFailedDirectory(state, node));
+    }
+
+    /// Whether a member that was dropped after a failure may have more than this one: then the
+    /// longer log is to lead.
+    private static boolean hasOtherRecoveringReplica(PartitionState state, int nodeId) {
+        return state.recovering().stream().anyMatch(node -> node != nodeId);
+    }
+
+    /// Whether records that were acknowledged from the page cache may be lost on this node.
+    private static boolean isUnclean(
+            UUID topicId, PartitionState state, RegisterBroker command, DecisionContext context) {
+        var countsAsFsync =
+                TopicReplicationConfig.isFsync(context.image().configs(), topicId)
+                        && !state.fsyncUnproven();
+        return !command.isSameBoot() && !countsAsFsync;
+    }
+
+    private static long registrationNumber(int nodeId, DecisionContext context) {
+        return context.image()
+                .brokers()
+                .broker(nodeId)
+                .map(broker -> broker.registration().registrationNumber())
+                .orElse(0L);
+    }
+
+    private static Optional<Integer> otherOwner(RegisterBroker command, DecisionContext context) {
+        List<UUID> directories = command.directories();
+        return context.image().brokers().all().stream()
+                .filter(broker -> broker.nodeId() != command.nodeId())
+                .filter(
+                        broker ->
+                                broker.registration().directories().stream()
+                                        .anyMatch(directories::contains))
+                .map(broker -> broker.nodeId())
+                .findFirst();
+    }
+}

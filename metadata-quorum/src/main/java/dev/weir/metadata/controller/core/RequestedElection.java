@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectLeaders;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeSet;
+
+/// Decides [ElectLeaders], as many as one batch takes; the caller asks again until none changes.
+final class RequestedElection {
+
+    private RequestedElection() {}
+
+    static ControllerDecision decide(ElectLeaders command, DecisionContext context) {
+        var records = new ArrayList<MetadataRecord>();
+        var changed = new TreeSet<TopicIdPartition>();
+        for (var id : command.partitions()) {
+            var state = context.image().topics().partition(id);
+            if (context.image().topics().topic(id.topicId()).isEmpty()) {
+                // The topic was deleted after the caller listed it. That must not stop the others.
+                continue;
+            }
+            if (state.isEmpty()) {
+                return ControllerDecision.reject(
+                        Code.UNKNOWN_PARTITION,
+                        "there is no partition " + id.topicId() + "/" + id.partition());
+            }
+            if (command.kind() == ElectionKind.UNCLEAN
+                    && command.salvagedNode().isEmpty()
+                    && state.get().leader().isEmpty()
+                    && state.get().replicas().stream()
+                            .anyMatch(node -> context.needsSalvage(id, node))) {
+                return salvageRequired(id, context);
+            }
+            var next =
+                    command.salvagedNode().isPresent()
+                            ? salvaged(state.get(), command.salvagedNode().getAsInt())
+                            : elect(command.kind(), id, state.get(), context);
+            if (next.isPresent() && records.size() < ControllerMaintenance.MAX_RECORDS) {
+                var change = PartitionTransitions.asSingleChange(state.get(), next.get());
+                records.add(PartitionChanged.to(id.topicId(), id.partition(), change));
+                changed.add(id);
+            }
+        }
+        return ControllerDecision.accept(records, new CommandResult.LeadersElected(changed));
+    }
+
+    /// The election could choose an emptied replica, and all others would then follow it.
+    private static ControllerDecision salvageRequired(
+            TopicIdPartition id, DecisionContext context) {
+        var topic = context.image().topics().topic(id.topicId()).orElseThrow().name();
+        return ControllerDecision.reject(
+                Code.SALVAGE_REQUIRED,
+                ("replicas of %s-%d have lost files, and an unclean election would discard the"
+                     + " records that are still intact: run 'weir topic salvage %s --partition %d'")
+                        .formatted(topic, id.partition(), topic, id.partition()));
+    }
+
+    /// The node may still be reported as lost. It then leads as soon as that report is withdrawn.
+    private static Optional<PartitionState> salvaged(PartitionState state, int node) {
+        return state.leader().isEmpty() && state.replicas().contains(node)
+                ? Optional.of(PartitionTransitions.electUnclean(state, node))
+                : Optional.empty();
+    }
+
+    private static Optional<PartitionState> elect(
+            ElectionKind kind, TopicIdPartition id, PartitionState state, DecisionContext context) {
+        return switch (kind) {
+            case PREFERRED -> preferred(id, state, context);
+            case UNCLEAN -> unclean(id, state, context);
+        };
+    }
+
+    /// The state in which the first replica leads; empty if it does, or cannot.
+    static Optional<PartitionState> preferred(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        var preferred = state.replicas().getFirst();
+        var canLead =
+                !state.isLedBy(preferred)
+                        && state.isr().contains(preferred)
+                        && context.isLive(id, state, preferred)
+                        && context.isFitToLead(id, preferred);
+        return canLead
+                ? Optional.of(PartitionTransitions.withLeader(state, OptionalInt.of(preferred)))
+                : Optional.empty();
+    }
+
+    /// Whoever is out of sync may keep committed records that the leader lacks: the order is that
+    /// the leader is right.
+    private static Optional<PartitionState> confirmUncleanLeader(PartitionState state) {
+        var isDone = state.uncleanEpoch() == state.leaderEpoch();
+        return isDone || state.isr().size() == state.replicas().size()
+                ? Optional.empty()
+                : Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
+    }
+
+    /// Members that recover first: they once had everything that was committed.
+    private static Optional<PartitionState> unclean(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        if (state.leader().isPresent()) {
+            return confirmUncleanLeader(state);
+        }
+        var candidates = new ArrayList<>(state.recovering());
+        candidates.addAll(state.replicas());
+        return candidates.stream()
+                .filter(node -> context.isLive(id, state, node))
+                .findFirst()
+                .map(node -> PartitionTransitions.electUnclean(state, node));
+    }
+}

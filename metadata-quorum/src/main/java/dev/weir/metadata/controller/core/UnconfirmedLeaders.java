@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Partitions that remember `recovering` members although they have a leader: once that leader is
+/// heard in its epoch, the members are not needed for an election any more.
+///
+/// A leader is heard when it says that it acts on an image at least as new as the one that made it
+/// leader. Owned by the controller, in memory only.
+final class UnconfirmedLeaders {
+
+    /// @param leaderEpoch the leadership that has to be heard
+    /// @param sinceOffset metadata offset from which it is known
+    private record PendingLeadership(int leaderEpoch, long sinceOffset) {}
+
+    private final TreeMap<TopicIdPartition, PendingLeadership> pendingLeaderships = new TreeMap<>();
+
+    /// Begins with the image of a new activation.
+    void start(ClusterImage image) {
+        pendingLeaderships.clear();
+        for (var topic : image.topics().all()) {
+            for (var partition = 0; partition < topic.partitions().size(); partition++) {
+                update(new TopicIdPartition(topic.topicId(), partition), image);
+            }
+        }
+    }
+
+    void onApplied(ClusterImage image, ImageDelta delta) {
+        delta.changedPartitions().forEach(partition -> update(partition, image));
+        if (!delta.deletedTopics().isEmpty()) {
+            pendingLeaderships
+                    .keySet()
+                    .removeIf(p -> delta.deletedTopics().containsKey(p.topicId()));
+        }
+    }
+
+    boolean hasPending() {
+        return !pendingLeaderships.isEmpty();
+    }
+
+    /// Partitions whose leader has been heard.
+    SortedSet<TopicIdPartition> confirmedPartitions(
+            ClusterImage pending, BrokerHeartbeatManager sessions) {
+        var confirmed = new TreeSet<TopicIdPartition>();
+        pendingLeaderships.forEach(
+                (partition, leadership) -> {
+                    var isConfirmed =
+                            pending.topics()
+                                    .partition(partition)
+                                    .filter(s -> s.leaderEpoch() == leadership.leaderEpoch())
+                                    .flatMap(state -> leaderOffset(state, pending, sessions))
+                                    .map(offset -> offset >= leadership.sinceOffset())
+                                    .orElse(false);
+                    if (isConfirmed) {
+                        confirmed.add(partition);
+                    }
+                });
+        return confirmed;
+    }
+
+    private static Optional<Long> leaderOffset(
+            PartitionState state, ClusterImage pending, BrokerHeartbeatManager sessions) {
+        return state.leader().isEmpty()
+                ? Optional.empty()
+                : pending.brokers().broker(state.leader().getAsInt()).map(sessions::metadataOffset);
+    }
+
+    private void update(TopicIdPartition partition, ClusterImage image) {
+        var state = image.topics().partition(partition).orElseThrow();
+        if (state.recovering().isEmpty() || state.leader().isEmpty()) {
+            pendingLeaderships.remove(partition);
+        } else {
+            var known = pendingLeaderships.get(partition);
+            if (known == null || known.leaderEpoch() != state.leaderEpoch()) {
+                pendingLeaderships.put(
+                        partition, new PendingLeadership(state.leaderEpoch(), image.offset()));
+            }
+        }
+    }
+}

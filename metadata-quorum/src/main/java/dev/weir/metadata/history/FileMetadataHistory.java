@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.history;
+
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.codec.MetadataBatchCodec;
+import dev.weir.metadata.identity.AtomicFile;
+import dev.weir.metadata.identity.PrivateDirectories;
+import dev.weir.metadata.image.ApplyResult;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.MetadataHistoryEntry;
+import dev.weir.metadata.record.MetadataBatch;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/// The history on disk: chapters of an image and the batches after it.
+///
+/// **Invariant:** from the first chapter's image to [#latestOffset] there is no gap. Every applied
+/// batch is appended, and flushed before the Raft log that could replay it is purged; batches that
+/// are replayed after a restart are told apart by their offset. Where a batch is missing all the
+/// same (another voter's snapshot, a history directory that somebody removed), everything older is
+/// dropped.
+///
+/// **Threading:** the apply thread writes; any thread reads.
+public final class FileMetadataHistory implements MetadataHistory, AutoCloseable {
+
+    /// Reads that lost a race with retention before giving up.
+    private static final int MAX_READ_ATTEMPTS = 5;
+
+    private final Path directory;
+    private final HistoryRetention limits;
+    private final LongSupplier wallClockMs;
+
+    /// Oldest first; never empty after [#open].
+    private final Deque<HistorySegment> segments = new ArrayDeque<>();
+
+    private @Nullable HistoryDeltaFile activeFile;
+    private long latestOffset;
+
+    /// The newest file whose damage cost what was before it.
+    private @Nullable String corruption;
+
+    private FileMetadataHistory(Path directory, HistoryRetention limits, LongSupplier wallClockMs) {
+        this.directory = directory;
+        this.limits = limits;
+        this.wallClockMs = wallClockMs;
+    }
+
+    /// Opens the history, creating it if there is none, and cuts what a crash tore.
+    ///
+    /// @param wallClockMs wall time in milliseconds; retention only
+    public static FileMetadataHistory open(
+            Path directory, HistoryRetention limits, LongSupplier wallClockMs) {
+        var history = new FileMetadataHistory(directory, limits, wallClockMs);
+        synchronized (history) {
+            history.load();
+        }
+        return history;
+    }
+
+    private void load() {
+        try {
+            PrivateDirectories.create(directory);
+            try (var files = Files.list(directory)) {
+                files.sorted().forEach(this::loadSegment);
+            }
+            removeStrays();
+        } catch (IOException e) {
+            throw new QuorumException.Io(directory, "open", e);
+        }
+        if (segments.isEmpty()) {
+            startSegment(ClusterImage.EMPTY);
+            return;
+        }
+        latestOffset = segments.getLast().baseOffset();
+        activeFile =
+                HistoryDeltaFile.open(
+                        segments.getLast().deltasFile(),
+                        (index, term, timeMs, batch) -> {
+                            latestOffset = index;
+                            return true;
+                        });
+    }
+
+    /// The past is worth no refused start: what a damaged image leaves of it begins after that one.
+    private void loadSegment(Path file) {
+        try {
+            var segment = HistorySegment.ofImageFile(file);
+            if (segment != null) {
+                segments.addLast(segment);
+            }
+        } catch (QuorumException.Corrupt e) {
+            corruption = e.description();
+            segments.clear();
+        }
+    }
+
+    private void removeStrays() throws IOException {
+        var known =
+                segments.stream()
+                        .flatMap(
+                                segment ->
+                                        List.of(segment.imageFile(), segment.deltasFile()).stream())
+                        .toList();
+        try (var files = Files.list(directory)) {
+            for (var file : files.toList()) {
+                if (!known.contains(file)) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    /// Why the history begins later than it could: the damaged file, and what is wrong with it.
+    public synchronized Optional<String> corruption() {
+        return Optional.ofNullable(corruption);
+    }
+
+    /// The state was replaced by `image`: at start, or by another voter's snapshot. Drops the past
+    /// if batches are missing between it and the image.
+    public synchronized void resume(ClusterImage image) {
+        if (image.offset() <= latestOffset) {
+            return;
+        }
+        closeActiveFile();
+        while (!segments.isEmpty()) {
+            segments.removeFirst().delete();
+        }
+        startSegment(image);
+    }
+
+    /// Keeps an applied batch. Not durable before [#flush].
+    ///
+    /// @param index its metadata offset; at or below [#latestOffset] it is a replay and ignored
+    /// @param term Raft term of its log entry
+    /// @param batch the bytes that were proposed
+    /// @param after the image after it
+    public synchronized void append(long index, long term, byte[] batch, ClusterImage after) {
+        if (index <= latestOffset) {
+            return;
+        }
+        var nowMs = wallClockMs.getAsLong();
+        activeFile().append(index, term, nowMs, batch);
+        latestOffset = index;
+        var isFull = activeFile().endBytes() >= limits.segmentBytes();
+        var isOld = nowMs - segments.getLast().createdMs() >= limits.segmentMs();
+        if (isFull || isOld) {
+            activeFile().flush();
+            closeActiveFile();
+            startSegment(after);
+            expire(nowMs);
+        }
+    }
+
+    /// Makes every appended batch durable.
+    public synchronized void flush() {
+        activeFile().flush();
+    }
+
+    private void startSegment(ClusterImage image) {
+        var segment = new HistorySegment(directory, image.offset(), wallClockMs.getAsLong());
+        HistoryImageFile.write(segment.imageFile(), segment.createdMs(), image);
+        segments.addLast(segment);
+        activeFile =
+                HistoryDeltaFile.open(segment.deltasFile(), (index, term, timeMs, batch) -> true);
+        AtomicFile.syncDirectory(directory);
+        latestOffset = image.offset();
+    }
+
+    /// Drops the oldest chapters while they are too old, or all of them too large. A chapter ends
+    /// when the next begins, so that is when its age counts from.
+    private void expire(long nowMs) {
+        var bytes = segments.stream().mapToLong(HistorySegment::sizeBytes).sum();
+        while (segments.size() > 1) {
+            var oldest = segments.removeFirst();
+            var isOld = nowMs - segments.getFirst().createdMs() > limits.retentionMs();
+            if (!isOld && bytes <= limits.retentionBytes()) {
+                segments.addFirst(oldest);
+                return;
+            }
+            bytes -= oldest.sizeBytes();
+            oldest.delete();
+        }
+    }
+
+    @Override
+    public ImageLookupResult imageAt(long offset) {
+        for (var attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
+            var view = find(offset);
+            if (view == null) {
+                return unavailable();
+            }
+            try {
+                return new ImageLookupResult.Found(replay(view, offset));
+            } catch (NoSuchFileException e) {
+                // Retention was faster; what is left answers the next attempt.
+            } catch (IOException e) {
+                throw new QuorumException.Io(view.segment().imageFile(), "read", e);
+            }
+        }
+        return unavailable();
+    }
+
+    private synchronized @Nullable SegmentView find(long offset) {
+        if (offset > latestOffset) {
+            return null;
+        }
+        HistorySegment best = null;
+        for (var segment : segments) {
+            if (segment.baseOffset() <= offset) {
+                best = segment;
+            }
+        }
+        if (best == null) {
+            return null;
+        }
+        var isActive = best.equals(segments.getLast());
+        return new SegmentView(best, isActive ? activeFile().endBytes() : Long.MAX_VALUE);
+    }
+
+    private synchronized ImageLookupResult unavailable() {
+        return new ImageLookupResult.Unavailable(earliestOffset(), latestOffset);
+    }
+
+    private static ClusterImage replay(SegmentView view, long offset) throws IOException {
+        var segment = view.segment();
+        var image = new ClusterImage[] {HistoryImageFile.read(segment.imageFile())};
+        HistoryDeltaFile.read(
+                segment.deltasFile(),
+                view.visibleBytes(),
+                (index, term, timeMs, batch) -> {
+                    if (index > offset) {
+                        return false;
+                    }
+                    image[0] =
+                            applyBatch(
+                                    segment,
+                                    image[0],
+                                    index,
+                                    term,
+                                    MetadataBatchCodec.decode(batch));
+                    return true;
+                });
+        return image[0];
+    }
+
+    @Override
+    public <T> List<T> changes(
+            long beforeOffset, int max, Function<MetadataHistoryEntry, Optional<T>> mapper) {
+        var newest = new ArrayList<T>();
+        for (var view : segmentsBefore(beforeOffset)) {
+            if (newest.size() >= max) {
+                break;
+            }
+            try {
+                var segmentChanges = changes(view, beforeOffset, max - newest.size(), mapper);
+                newest.addAll(segmentChanges.reversed());
+            } catch (NoSuchFileException e) {
+                break; // Retention was faster: there is nothing older any more.
+            } catch (IOException e) {
+                throw new QuorumException.Io(view.segment().deltasFile(), "read", e);
+            }
+        }
+        return newest;
+    }
+
+    /// The newest first.
+    private synchronized List<SegmentView> segmentsBefore(long offset) {
+        var views = new ArrayList<SegmentView>();
+        for (var segment : segments.reversed()) {
+            if (segment.baseOffset() < offset) {
+                var isActive = segment.equals(segments.getLast());
+                views.add(
+                        new SegmentView(
+                                segment, isActive ? activeFile().endBytes() : Long.MAX_VALUE));
+            }
+        }
+        return views;
+    }
+
+    /// The last ones of a chapter, the oldest first.
+    private static <T> List<T> changes(
+            SegmentView view,
+            long beforeOffset,
+            int max,
+            Function<MetadataHistoryEntry, Optional<T>> mapper)
+            throws IOException {
+        var segment = view.segment();
+        var image = new ClusterImage[] {HistoryImageFile.read(segment.imageFile())};
+        var last = new ArrayDeque<T>();
+        HistoryDeltaFile.read(
+                segment.deltasFile(),
+                view.visibleBytes(),
+                (index, term, timeMs, bytes) -> {
+                    if (index >= beforeOffset) {
+                        return false;
+                    }
+                    var before = image[0];
+                    var batch = MetadataBatchCodec.decode(bytes);
+                    image[0] = applyBatch(segment, before, index, term, batch);
+                    mapper.apply(new MetadataHistoryEntry(index, timeMs, batch, before, image[0]))
+                            .ifPresent(last::add);
+                    if (last.size() > max) {
+                        last.remove();
+                    }
+                    return true;
+                });
+        return List.copyOf(last);
+    }
+
+    private static ClusterImage applyBatch(
+            HistorySegment segment,
+            ClusterImage image,
+            long index,
+            long term,
+            MetadataBatch batch) {
+        return switch (image.apply(batch, term, index)) {
+            case ApplyResult.Applied applied -> applied.image();
+            case ApplyResult.Skipped skipped ->
+                    throw new QuorumException.Corrupt(
+                            segment.deltasFile(), "batch " + index + ": " + skipped.reason());
+        };
+    }
+
+    @Override
+    public synchronized long earliestOffset() {
+        return segments.getFirst().baseOffset();
+    }
+
+    @Override
+    public synchronized long latestOffset() {
+        return latestOffset;
+    }
+
+    @Override
+    public synchronized void close() {
+        if (activeFile != null) {
+            activeFile.flush();
+        }
+        closeActiveFile();
+    }
+
+    private HistoryDeltaFile activeFile() {
+        if (activeFile == null) {
+            throw new IllegalStateException("the history is closed");
+        }
+        return activeFile;
+    }
+
+    private void closeActiveFile() {
+        if (activeFile != null) {
+            activeFile.close();
+            activeFile = null;
+        }
+    }
+
+    /// @param visibleBytes what of the chapter's batches was complete when it was looked up
+    private record SegmentView(HistorySegment segment, long visibleBytes) {}
+}

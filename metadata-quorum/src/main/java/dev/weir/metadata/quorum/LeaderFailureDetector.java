@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import dev.weir.metadata.controller.BrokerProbe;
+
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/// Starts an election without waiting for the election timer when the leader's process has exited:
+/// its connection broke and its port refuses new ones. This lets the timer be long enough for a
+/// busy machine. A leader that hangs or is partitioned is left to the timer.
+///
+/// The remaining voters become candidates one after another, in the order of their names, so that
+/// they do not split the vote. An election can still fail, for example if the candidate lacks the
+/// leader's last entry, so they repeat this until there is a leader or one election timeout has
+/// passed. Raft's safety does not depend on when an election starts.
+///
+/// Thread-safe. [#onLinkBroken] does not block.
+final class LeaderFailureDetector {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderFailureDetector.class);
+
+    /// The time between two candidates. On a busy machine a voter has noticed the broken connection
+    /// 0.4 s late.
+    private static final long CANDIDATE_INTERVAL_MS = 750;
+
+    private final RatisMetadataLog log;
+    private final BrokerProbe probe;
+
+    /// The leaders that are being probed or replaced.
+    private final Set<RaftPeerId> suspected = ConcurrentHashMap.newKeySet();
+
+    /// @param probe may block until its result is certain
+    LeaderFailureDetector(RatisMetadataLog log, BrokerProbe probe) {
+        this.log = log;
+        this.probe = probe;
+    }
+
+    /// Handles the loss of a connection on which `from` sent log entries.
+    void onLinkBroken(RaftPeerId from) {
+        long term = log.term();
+        if (log.isFollowing(from) && suspected.add(from)) {
+            var _ = Thread.ofVirtual().name("weir-lost-leader").start(() -> check(from, term));
+        }
+    }
+
+    private void check(RaftPeerId leader, long term) {
+        try {
+            var address =
+                    log.voters().stream()
+                            .filter(peer -> peer.getId().equals(leader))
+                            .findFirst()
+                            .map(RaftPeerIds::voter);
+            if (address.isPresent() && probe.isRefused(address.get().endpoint())) {
+                replace(leader, term);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.info("Leaving the failure of leader {} to the election timer", leader, e);
+        } finally {
+            suspected.remove(leader);
+        }
+    }
+
+    private void replace(RaftPeerId leader, long term) throws InterruptedException {
+        var candidates =
+                log.voters().stream()
+                        .map(RaftPeer::getId)
+                        .filter(id -> !id.equals(leader))
+                        .map(RaftPeerId::toString)
+                        .toList();
+        var self = log.peerId().toString();
+        long position = candidates.stream().filter(id -> id.compareTo(self) < 0).count();
+        long deadlineNs =
+                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(log.timeouts().maxRpcTimeoutMs());
+        Thread.sleep(position * candidateIntervalMs());
+        while (startElection(leader, term) && System.nanoTime() - deadlineNs < 0) {
+            Thread.sleep(candidates.size() * candidateIntervalMs());
+        }
+    }
+
+    /// A candidate must flush its new term before it can request votes.
+    private long candidateIntervalMs() {
+        return CANDIDATE_INTERVAL_MS + log.timeouts().electionExtensionMs() / 2;
+    }
+
+    /// Starts an election if none is running on this voter.
+    ///
+    /// @return false if there is a new leader, or the log is closed
+    private boolean startElection(RaftPeerId leader, long term) {
+        if (log.term() == term && log.isFollowing(leader)) {
+            if (log.startElection(leader)) {
+                LOG.info(
+                        "the process of leader {} is gone: this voter stands for election", leader);
+            }
+            return true;
+        }
+        if (log.startPreVoteIfLeaderless()) {
+            LOG.info("No voter has replaced leader {} yet; starting another election", leader);
+        }
+        return log.isHealthy() && log.leaderHint().isEmpty();
+    }
+}

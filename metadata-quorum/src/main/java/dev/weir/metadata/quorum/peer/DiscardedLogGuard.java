@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.quorum.peer.core.LogPosition;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Keeps voters that have all discarded their logs from starting an empty cluster (ADR 0024).
+///
+/// A `discarded-*` subdirectory proves that the cluster has a history. While one exists, this voter
+/// supports no empty log, including its own.
+///
+/// Thread-safe.
+public final class DiscardedLogGuard {
+
+    /// The prefix of the subdirectories that `weir discard-history` creates.
+    public static final String PREFIX = "discarded-";
+
+    private final Path directory;
+    private final boolean exists;
+    private final Set<String> peersWithEmptyLog = ConcurrentHashMap.newKeySet();
+    private volatile boolean isOwnLogEmpty;
+
+    /// @param directory the metadata directory
+    /// @throws QuorumException.Io if it cannot be listed
+    DiscardedLogGuard(Path directory) {
+        this.directory = directory;
+        try (var entries = Files.newDirectoryStream(directory, PREFIX + "*")) {
+            exists = entries.iterator().hasNext();
+        } catch (IOException e) {
+            throw new QuorumException.Io(directory, "list", e);
+        }
+    }
+
+    /// Returns whether a log that ends at `last` may be elected, or may end a recovery.
+    boolean accepts(LogPosition last) {
+        return !exists || !isEmpty(last);
+    }
+
+    /// A vote request encodes an empty log with index 0, but no entry has term 0.
+    private static boolean isEmpty(LogPosition last) {
+        return last.term() <= 0;
+    }
+
+    void onOwnLog(LogPosition last) {
+        isOwnLogEmpty = isEmpty(last);
+    }
+
+    void onPeerLog(String peer, LogPosition last) {
+        if (isEmpty(last)) {
+            peersWithEmptyLog.add(peer);
+        } else {
+            peersWithEmptyLog.remove(peer);
+        }
+    }
+
+    /// Returns a line for an operator if neither this voter nor any of `peers` has a log.
+    Optional<String> blocker(Set<String> peers) {
+        if (!exists || !isOwnLogEmpty || peers.isEmpty() || !peersWithEmptyLog.containsAll(peers)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "no voter has a metadata log, because 'weir discard-history' left none. The cluster"
+                        + " does not start empty. This node's log is kept in "
+                        + directory.resolve(PREFIX + "TIME")
+                        + "; restore one voter as in 'Every voter has discarded its history' in"
+                        + " docs/runbook.md");
+    }
+}

@@ -1,0 +1,506 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.history.ImageLookupResult;
+import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.quorum.peer.VoterStatusClient.Outcome;
+import dev.weir.metadata.quorum.peer.core.LogDivergenceChecker;
+import dev.weir.metadata.quorum.peer.core.LogPosition;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
+import dev.weir.metadata.quorum.peer.core.RaftState;
+import dev.weir.metadata.quorum.peer.core.VoterAdmission;
+import dev.weir.metadata.quorum.peer.core.VoterPeerStatus;
+import dev.weir.metadata.v1.VoterStatusRequest;
+import dev.weir.metadata.v1.VoterStatusResponse;
+
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/// Runs [VoterAdmission] for one Raft server: exchanges status with the other voters, persists the
+/// state, and tells the transport which Raft messages may pass. None passes before [#open].
+///
+/// Thread-safe. The monitor is never held during I/O or a call into Ratis.
+public final class VoterAdmissionGate implements AutoCloseable {
+
+    /// The gRPC service on the quorum port.
+    public static final String SERVICE = "weir.metadata.v1.VoterService";
+
+    /// The remedy for a divergence.
+    public static final String DIVERGENCE_REMEDY =
+            "Both histories are kept until you choose one with 'weir discard-history'; see"
+                    + " 'Metadata logs have diverged' in docs/runbook.md";
+
+    private static final Logger LOG = LoggerFactory.getLogger(VoterAdmissionGate.class);
+
+    private final String self;
+    private final UUID start = UUID.randomUUID();
+    private final Path directory;
+    private final Supplier<ClusterImage> image;
+    private final LongFunction<ImageLookupResult> history;
+    private final HaltCallback halt;
+    private final VoterStateFile file;
+    private final DiscardedLogGuard discarded;
+    private final DuplicateVoterDetector duplicates;
+
+    /// Must not be called while this object's monitor is held.
+    private final VoterStateWriter writer;
+
+    /// The address at which Ratis calls each voter: the first one that it was given, so that
+    /// `quorum.voters` overrides the log.
+    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+
+    /// Ratis's state of each follower when this voter last led.
+    private final Map<String, FollowerInfo> followers = new ConcurrentHashMap<>();
+
+    /// Held from reading the Raft state until the core has it, so that an older state never
+    /// replaces a newer one. Taken before this object's monitor, and never under a lock of Ratis.
+    private final Object refreshLock = new Object();
+
+    private final Map<String, VoterStatusClient> callers = new HashMap<>();
+    private final VoterAdmission admission;
+    private volatile @Nullable LocalRaftLogReader log;
+    private volatile boolean isClosed;
+    private volatile boolean hasLoggedStaleDisk;
+
+    /// Whether no configuration that this process has seen names it as a voter.
+    private volatile boolean isJoining = true;
+
+    /// @param image this node's newest image
+    /// @param history this node's image at an earlier offset
+    /// @throws QuorumException.Io if the persisted state cannot be read
+    public VoterAdmissionGate(
+            MetadataDirectory directory,
+            Supplier<ClusterImage> image,
+            LongFunction<ImageLookupResult> history,
+            HaltCallback halt) {
+        this.self = directory.identity().peerId();
+        this.directory = directory.path();
+        this.image = image;
+        this.history = history;
+        this.halt = halt;
+        file = new VoterStateFile(directory.path());
+        discarded = new DiscardedLogGuard(directory.path());
+        duplicates = new DuplicateVoterDetector(self);
+        var persisted = file.read();
+        var unknown = new RaftState(0, false, LogPosition.NONE, -1, new TreeMap<>());
+        admission = new VoterAdmission(self, start, persisted, unknown);
+        writer = new VoterStateWriter(persisted, this::state, this::write);
+    }
+
+    /// Begins the checks, once the Raft server has started.
+    public void open(RaftServer.Division division) {
+        var opened = new LocalRaftLogReader(division, image, history);
+        refresh(opened);
+        log = opened;
+        refresh(opened);
+    }
+
+    /// Passes this voter's Raft state to the core, and keeps one caller for each other voter.
+    private void refresh(LocalRaftLogReader local) {
+        synchronized (refreshLock) {
+            var state = local.state();
+            discarded.onOwnLog(state.last());
+            apply(local, state, local.isDurable(state.last()) && discarded.accepts(state.last()));
+        }
+    }
+
+    private void apply(LocalRaftLogReader local, RaftState state, boolean isDurable) {
+        boolean hasRecovered;
+        synchronized (this) {
+            if (state.voters().containsKey(self)) {
+                isJoining = false;
+            }
+            boolean wasStale = admission.isStale();
+            admission.onOwnState(state, isDurable);
+            hasRecovered = wasStale && !admission.isStale();
+            if (log != null && !isClosed) {
+                updateCallers(local);
+            }
+        }
+        if (hasRecovered) {
+            LOG.info(
+                    "This voter has caught up to metadata offset {} and is a full voter again",
+                    state.last().index());
+        }
+    }
+
+    private void updateCallers(LocalRaftLogReader local) {
+        var peers = admission.peers();
+        for (var peer : Map.copyOf(callers).entrySet()) {
+            if (!peers.containsKey(peer.getKey())) {
+                peer.getValue().close();
+                callers.remove(peer.getKey());
+            }
+        }
+        peers.forEach(
+                (peer, address) -> {
+                    if (!callers.containsKey(peer)) {
+                        var caller =
+                                new VoterStatusClient(
+                                        addresses.getOrDefault(peer, address),
+                                        client -> exchange(local, peer, client));
+                        callers.put(peer, caller);
+                        caller.start();
+                    }
+                });
+    }
+
+    /// Takes the voters of a new configuration. Does not block.
+    void onPeers(Collection<RaftPeer> peers) {
+        peers.forEach(peer -> addresses.putIfAbsent(peer.getId().toString(), peer.getAddress()));
+        var local = log;
+        if (local != null) {
+            var _ = Thread.ofVirtual().name("weir-voter-check").start(() -> tryRefresh(local));
+        }
+    }
+
+    private void tryRefresh(LocalRaftLogReader local) {
+        try {
+            refresh(local);
+        } catch (RuntimeException e) {
+            LOG.debug("Failed to read the state of a Raft server that is closing", e);
+        }
+    }
+
+    void onFollower(FollowerInfo follower) {
+        followers.put(follower.getId().toString(), follower);
+    }
+
+    /// Returns the service that the other voters call.
+    public ServerServiceDefinition service() {
+        return ServerServiceDefinition.builder(SERVICE)
+                .addMethod(VoterCodec.GET_STATUS, this::startCall)
+                .build();
+    }
+
+    private ServerCall.Listener<VoterStatusRequest> startCall(
+            ServerCall<VoterStatusRequest, VoterStatusResponse> call, Metadata headers) {
+        var from = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        return ServerCalls.<VoterStatusRequest, VoterStatusResponse>asyncUnaryCall(
+                        (request, observer) -> {
+                            if (request.getTarget().equals(self)) {
+                                duplicates.onCalled(request.getCaller(), from);
+                            }
+                            respond(request, observer);
+                        })
+                .startCall(call, headers);
+    }
+
+    private void respond(VoterStatusRequest request, StreamObserver<VoterStatusResponse> observer) {
+        VoterStatusResponse response;
+        try {
+            response = response(request);
+        } catch (RuntimeException e) {
+            observer.onError(Status.UNAVAILABLE.withDescription(e.getMessage()).asException());
+            return;
+        }
+        observer.onNext(response);
+        observer.onCompleted();
+    }
+
+    private VoterStatusResponse response(VoterStatusRequest request) {
+        var local = log;
+        if (local == null || !request.getTarget().equals(self)) {
+            throw new IllegalStateException(
+                    "this is voter " + self + (local == null ? ", which is starting" : ""));
+        }
+        var report = local.report(request);
+        VoterPeerStatus status;
+        synchronized (this) {
+            status = admission.status(request.getCaller(), report.state());
+            var caller = callers.get(request.getCaller());
+            if (caller != null) {
+                caller.onCalled(request.getCallerVersion());
+            }
+        }
+        // The caller gives up after this time and calls again, which takes another thread.
+        writer.persist(VoterStatusClient.CALL_TIMEOUT_MS);
+        var response = VoterCodec.encode(status);
+        report.entries().forEach(entry -> response.addEntries(VoterCodec.encode(entry)));
+        Optional.ofNullable(report.image()).map(VoterCodec::encode).ifPresent(response::setImage);
+        if (request.getIncludeTopics()) {
+            response.putAllTopics(local.topics());
+        }
+        return response.build();
+    }
+
+    private Outcome exchange(LocalRaftLogReader local, String peer, VoterStatusClient caller) {
+        try {
+            var before = state();
+            try {
+                compareWith(local, peer, caller, false);
+            } catch (StatusRuntimeException e) {
+                if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+                    throw e;
+                }
+                synchronized (this) {
+                    admission.onUnsupported(peer);
+                }
+            }
+            refresh(local);
+            writer.persist(Long.MAX_VALUE);
+            synchronized (this) {
+                if (!admission.state().equals(before)) {
+                    // The next call has a new version, so the voter calls back and sees the change.
+                    caller.requestExchange();
+                }
+                notifyAll();
+                return admission.isSettledWith(peer) ? Outcome.SETTLED : Outcome.UNSETTLED;
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("Failed to exchange status with voter {}", peer, e);
+            if (!caller.isSlow()) {
+                synchronized (this) {
+                    admission.onUnreachable(peer);
+                }
+            }
+            tryRefresh(local);
+            return Outcome.FAILED;
+        }
+    }
+
+    private void compareWith(
+            LocalRaftLogReader local, String peer, VoterStatusClient caller, boolean withTopics) {
+        var follower = followers.get(peer);
+        long matchIndex = follower == null ? -1 : follower.getMatchIndex();
+        var probe = local.probe();
+        var request =
+                VoterStatusRequest.newBuilder()
+                        .setCaller(self)
+                        .setTarget(peer)
+                        .setCallerVersion(Objects.hash(start, state()))
+                        .setIncludeTopics(withTopics);
+        probe.addTo(request);
+        var response = caller.call(request.build());
+        var status = VoterCodec.decode(response);
+        var result =
+                LogDivergenceChecker.compare(probe.samples(response), probe.term(), status.raft());
+        var difference = "";
+        if (result instanceof LogDivergenceChecker.Result.Diverged(var sample)) {
+            if (!withTopics) {
+                compareWith(local, peer, caller, true);
+                return;
+            }
+            difference =
+                    VoterDiagnostics.divergence(
+                            self, peer, sample, local.topics(), response.getTopicsMap());
+        }
+        long lastIndex = status.raft().last().index();
+        if (follower != null && lastIndex < matchIndex) {
+            // Ratis never lowers a match index by itself, and would not resend what the follower
+            // has lost (RATIS-2523). This is the only method that resets it.
+            follower.setSnapshotIndex(-1);
+            follower.setNextIndex(lastIndex + 1);
+        }
+        discarded.onPeerLog(peer, status.raft().last());
+        onStatus(peer, status, result, difference);
+    }
+
+    private void onStatus(
+            String peer,
+            VoterPeerStatus status,
+            LogDivergenceChecker.Result result,
+            String difference) {
+        boolean isNewlyStale;
+        Optional<String> before;
+        Optional<String> after;
+        synchronized (this) {
+            boolean wasStale = admission.isStale();
+            before = admission.divergence(peer);
+            admission.onStatus(peer, status, result, difference);
+            after = admission.divergence(peer);
+            isNewlyStale = !wasStale && admission.isStale();
+            if (isNewlyStale) {
+                callers.values().forEach(VoterStatusClient::requestExchange);
+            }
+        }
+        if (isNewlyStale) {
+            hasLoggedStaleDisk = true;
+            LOG.warn(
+                    "{} is an older copy: node {} knows a later start of this node. This voter does"
+                            + " not vote on its own log until it has caught up with the other"
+                            + " voters",
+                    directory,
+                    VoterDiagnostics.nodeId(peer));
+        }
+        if (before.isEmpty() && after.isPresent()) {
+            LOG.error("Metadata conflict: {}. {}", after.get(), DIVERGENCE_REMEDY);
+        } else if (before.isPresent() && after.isEmpty()) {
+            LOG.info(
+                    "The metadata log of node {} no longer contradicts this node's",
+                    VoterDiagnostics.nodeId(peer));
+        }
+    }
+
+    private synchronized PersistedVoterState state() {
+        return admission.state();
+    }
+
+    private void write(PersistedVoterState state) {
+        try {
+            file.write(state);
+        } catch (QuorumException e) {
+            halt.halt(String.valueOf(e.getMessage()), e);
+            throw e;
+        }
+    }
+
+    /// Returns whether a vote request may be sent to `peer`, or considered from `peer`.
+    public boolean canVote(String peer, RequestVoteRequestProto request) {
+        var local = log;
+        if (local == null) {
+            return false;
+        }
+        tryRefresh(local);
+        var last = request.getCandidateLastEntry();
+        var vote =
+                new VoterAdmission.VoteRequest(
+                        request.getPreVote(),
+                        request.getCandidateTerm(),
+                        new LogPosition(last.getTerm(), last.getIndex()));
+        synchronized (this) {
+            return discarded.accepts(vote.last()) && admission.canVote(peer, vote);
+        }
+    }
+
+    /// Returns whether entries or a snapshot may be taken from the leader of a term, on a stream
+    /// that [#admitsLeader] has admitted. Does not block.
+    synchronized boolean canFollow(String leader, long term) {
+        return log != null && admission.canFollow(leader, term);
+    }
+
+    /// Compares this voter's log with the leader's, before the first message of a stream or a term.
+    /// Blocks for one round trip, and for a few seconds at most.
+    boolean admitsLeader(String leader, long term) {
+        if (!canFollow(leader, term)) {
+            return false;
+        }
+        VoterStatusClient caller;
+        synchronized (this) {
+            caller = callers.get(leader);
+        }
+        // A leader that this voter's log does not name yet has no known address.
+        return (caller == null || isChecked(leader, caller) || isJoining)
+                && canFollow(leader, term);
+    }
+
+    /// Begins to compare this voter's log with that of a leader that has already passed the checks
+    /// at an earlier time. Does not block.
+    ///
+    /// @return empty if the leader has not passed them
+    synchronized Optional<CompletableFuture<Outcome>> recheck(String leader, long term) {
+        return Optional.ofNullable(callers.get(leader))
+                .filter(_ -> admission.isConfirmedBy(leader) && canFollow(leader, term))
+                .map(VoterStatusClient::exchangeSoon);
+    }
+
+    private boolean isChecked(String leader, VoterStatusClient caller) {
+        long timeoutNs = TimeUnit.MILLISECONDS.toNanos(VoterStatusClient.CALL_TIMEOUT_MS);
+        long deadlineNs = System.nanoTime() + timeoutNs;
+        try {
+            if (caller.exchangeSoon().get(timeoutNs, TimeUnit.NANOSECONDS) == Outcome.FAILED) {
+                return false;
+            }
+            synchronized (this) {
+                while (!admission.isConfirmedBy(leader)) {
+                    long remainingNs = deadlineNs - System.nanoTime();
+                    if (remainingNs <= 0 || isClosed) {
+                        return false;
+                    }
+                    TimeUnit.NANOSECONDS.timedWait(this, remainingNs);
+                }
+            }
+            return true;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        } catch (ExecutionException | TimeoutException _) {
+            return false;
+        }
+    }
+
+    synchronized boolean isRecovering(String peer) {
+        return admission.isRecovering(peer);
+    }
+
+    /// Returns whether this voter's disk is known to be stale and has not caught up.
+    public synchronized boolean isStale() {
+        return admission.isStale();
+    }
+
+    /// Returns whether this process has logged that its disk is an older copy.
+    public boolean hasLoggedStaleDisk() {
+        return hasLoggedStaleDisk;
+    }
+
+    /// Returns what differs, by the node id of each voter whose log contradicts this voter's.
+    public synchronized SortedMap<Integer, String> divergences() {
+        var divergences = new TreeMap<Integer, String>();
+        for (var peer : callers.keySet()) {
+            admission
+                    .divergence(peer)
+                    .ifPresent(found -> divergences.put(VoterDiagnostics.nodeId(peer), found));
+        }
+        return divergences;
+    }
+
+    /// Returns why the checks keep this voter from taking part, in one line.
+    public synchronized Optional<String> blocker() {
+        return divergences().values().stream()
+                .findFirst()
+                .map(found -> found + ". " + DIVERGENCE_REMEDY)
+                .or(duplicates::blocker)
+                .or(() -> discarded.blocker(callers.keySet()))
+                .or(() -> admission.blocker().map(VoterDiagnostics::blocker));
+    }
+
+    /// Returns the check for another process with this node id.
+    public DuplicateVoterDetector duplicates() {
+        return duplicates;
+    }
+
+    /// Ends the calls. Nothing is written to the directory after this returns. Idempotent.
+    @Override
+    public void close() {
+        isClosed = true;
+        duplicates.close();
+        writer.close();
+        synchronized (this) {
+            callers.values().forEach(VoterStatusClient::close);
+            notifyAll();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import dev.weir.metadata.v1.VoterStatusRequest;
+import dev.weir.metadata.v1.VoterStatusResponse;
+
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/// Calls one other voter, one call at a time, on request and then until nothing is left to settle.
+/// It makes no calls while the two voters agree.
+///
+/// Thread-safe. The calls run on a thread of its own.
+final class VoterStatusClient implements AutoCloseable {
+
+    static final long CALL_TIMEOUT_MS = 3_000;
+
+    /// How many calls in a row to a running voter must expire before it counts as unreachable.
+    private static final int MAX_EXPIRED_CALLS = 3;
+
+    private static final long MIN_RETRY_MS = 50;
+    private static final long MAX_RETRY_MS = 1_000;
+
+    /// How one exchange with the voter ended.
+    enum Outcome {
+        SETTLED,
+        UNSETTLED,
+        FAILED
+    }
+
+    private final String address;
+    private final Function<VoterStatusClient, Outcome> exchange;
+    private final Semaphore wakeUp = new Semaphore(0);
+    private final AtomicLong peerVersion = new AtomicLong();
+    private volatile boolean isClosed;
+
+    /// The outcome of the next exchange to begin. Replaced only by the calling thread.
+    private volatile CompletableFuture<Outcome> next = new CompletableFuture<>();
+
+    /// Owned by the calling thread.
+    private @Nullable ManagedChannel channel;
+
+    /// The calls in a row that expired on an established connection. Owned by the calling thread.
+    private long expiredCalls;
+
+    /// @param address the voter's quorum address, `host:port`
+    /// @param exchange makes one exchange through [#call]; must not throw
+    VoterStatusClient(String address, Function<VoterStatusClient, Outcome> exchange) {
+        this.address = address;
+        this.exchange = exchange;
+    }
+
+    void start() {
+        var _ = Thread.ofVirtual().name("weir-voter-check").start(this::run);
+    }
+
+    /// Requests an exchange, and returns the outcome of one that begins after this call.
+    CompletableFuture<Outcome> exchangeSoon() {
+        var outcome = next;
+        requestExchange();
+        return outcome;
+    }
+
+    void requestExchange() {
+        wakeUp.release();
+    }
+
+    /// Requests an exchange if the voter has restarted or changed its state since its last call.
+    void onCalled(long version) {
+        if (peerVersion.getAndSet(version) != version) {
+            wakeUp.release();
+        }
+    }
+
+    /// Makes one call. Only for the exchange function.
+    ///
+    /// @throws StatusRuntimeException if the call fails
+    VoterStatusResponse call(VoterStatusRequest request) {
+        if (channel == null) {
+            channel =
+                    NettyChannelBuilder.forTarget(address)
+                            .proxyDetector(_ -> null)
+                            .usePlaintext()
+                            .disableRetry()
+                            .build();
+        }
+        boolean hasFailed = true;
+        try {
+            var response =
+                    ClientCalls.blockingUnaryCall(
+                            channel,
+                            VoterCodec.GET_STATUS,
+                            CallOptions.DEFAULT.withDeadlineAfter(
+                                    CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS),
+                            request);
+            hasFailed = false;
+            expiredCalls = 0;
+            return response;
+        } catch (StatusRuntimeException e) {
+            // READY needs the HTTP/2 handshake, which only a running process completes.
+            boolean isRunning =
+                    e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
+                            && channel.getState(false) == ConnectivityState.READY;
+            expiredCalls = isRunning ? expiredCalls + 1 : 0;
+            throw e;
+        } finally {
+            if (hasFailed) {
+                // The next call connects again, without gRPC's backoff or a dead connection.
+                channel.enterIdle();
+            }
+        }
+    }
+
+    /// Returns whether the last call expired although the voter runs, and the next one is worth
+    /// waiting for. Only for the exchange function.
+    boolean isSlow() {
+        return expiredCalls > 0 && expiredCalls < MAX_EXPIRED_CALLS;
+    }
+
+    private void run() {
+        long retryMs = MIN_RETRY_MS;
+        try {
+            while (!isClosed) {
+                var waiting = next;
+                next = new CompletableFuture<>();
+                var outcome = exchange.apply(this);
+                waiting.complete(outcome);
+                long waitMs = outcome == Outcome.SETTLED ? Long.MAX_VALUE : retryMs;
+                boolean isRequested = wakeUp.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
+                wakeUp.drainPermits();
+                retryMs = isRequested ? MIN_RETRY_MS : Math.min(2 * retryMs, MAX_RETRY_MS);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } finally {
+            next.complete(Outcome.FAILED);
+            if (channel != null) {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    /// Ends the calls. Does not wait for one that is in flight.
+    @Override
+    public void close() {
+        isClosed = true;
+        wakeUp.release();
+    }
+}

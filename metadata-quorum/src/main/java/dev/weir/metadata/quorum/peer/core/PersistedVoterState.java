@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer.core;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// The state that a voter persists beside its Raft log. A *start* is the random id of one process
+/// of a voter.
+///
+/// @param starts this voter's starts that the disk accounts for, oldest first
+/// @param peerStarts the latest known start of each other voter, by voter name
+/// @param isStale whether the disk is known to lack votes or entries, and has not caught up yet
+/// @param lostVoteTerm the highest term in which this voter may have cast a vote that the disk does
+///   not have; 0 if it was never stale
+/// @param divergences the voters whose logs contradict this one's, by voter name
+public record PersistedVoterState(
+        List<UUID> starts,
+        SortedMap<String, UUID> peerStarts,
+        boolean isStale,
+        long lostVoteTerm,
+        SortedMap<String, LogDivergence> divergences) {
+
+    /// The state of a voter that has never contacted another one.
+    public static final PersistedVoterState EMPTY =
+            new PersistedVoterState(List.of(), new TreeMap<>(), false, 0, new TreeMap<>());
+
+    public PersistedVoterState {
+        starts = List.copyOf(starts);
+        peerStarts = Collections.unmodifiableSortedMap(new TreeMap<>(peerStarts));
+        divergences = Collections.unmodifiableSortedMap(new TreeMap<>(divergences));
+    }
+
+    /// Returns the state of this voter after an operator has discarded its log.
+    ///
+    /// The forgotten term belongs to the discarded history. The kept history may be in an earlier
+    /// term, and this voter must be able to follow its leader.
+    public PersistedVoterState withoutLog() {
+        return new PersistedVoterState(starts, peerStarts, true, 0, new TreeMap<>());
+    }
+}

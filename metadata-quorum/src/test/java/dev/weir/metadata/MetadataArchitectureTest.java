@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.UUID;
+
+class MetadataArchitectureTest {
+
+    private static final String ROOT = "dev.weir.metadata";
+    private static final String RECORDS = "dev.weir.metadata.record";
+    private static final String NAMES = "dev.weir.metadata.common";
+    private static final String CODEC = "dev.weir.metadata.codec";
+    private static final String IMAGE = "dev.weir.metadata.image";
+    private static final String CONFIG = "dev.weir.metadata.config";
+    private static final String CORE = "dev.weir.metadata.controller.core";
+    private static final String TIMING_CORE = "dev.weir.metadata.timing.core";
+    private static final String WIRE = "dev.weir.metadata.controller.wire";
+    private static final String LOG = "dev.weir.metadata.log";
+    private static final String IDENTITY = "dev.weir.metadata.identity";
+    private static final String PEER = "dev.weir.metadata.quorum.peer";
+    private static final String PEER_CORE = PEER + ".core";
+    private static final String SCHEMA = "dev.weir.metadata.v1";
+
+    private static final JavaClasses CLASSES =
+            new ClassFileImporter()
+                    .withImportOption(new ImportOption.DoNotIncludeTests())
+                    // Generated; large, and depends on protobuf alone.
+                    .withImportOption(location -> !location.contains("/dev/weir/metadata/v1/"))
+                    .importPackages(ROOT);
+
+    @Test
+    void doesNotDependOnOtherModules() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.weir.api..",
+                        "dev.weir.record..",
+                        "dev.weir.log..",
+                        "dev.weir.client..",
+                        "dev.weir.broker..")
+                .because("the metadata's schema and decisions stand alone")
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheQuorumPackageImportsRatis() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages("dev.weir.metadata.quorum", PEER)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.apache.ratis..")
+                .because("one adapter is to be read when the library changes")
+                .check(CLASSES);
+    }
+
+    @Test
+    void recordsDoNotDependOnHigherLayers() {
+        assertDependsOnlyOn(RECORDS, ROOT);
+        assertDependsOnlyOn(CODEC, ROOT, RECORDS, SCHEMA, "com.google.protobuf", "java.nio");
+    }
+
+    @Test
+    void namePackageHasNoDependencies() {
+        assertDependsOnlyOn(NAMES);
+    }
+
+    @Test
+    void imageDependsOnlyOnRecords() {
+        assertDependsOnlyOn(
+                IMAGE,
+                ROOT,
+                RECORDS,
+                CODEC,
+                SCHEMA,
+                "com.google.protobuf",
+                "org.pcollections",
+                "java.io",
+                "java.nio");
+    }
+
+    @Test
+    void configDependsOnlyOnRecordsAndImage() {
+        assertDependsOnlyOn(CONFIG, RECORDS, IMAGE, "org.pcollections");
+    }
+
+    @Test
+    void logInterfaceHasNoDependencies() {
+        assertDependsOnlyOn(LOG, "java.io");
+    }
+
+    @Test
+    void identityDependsOnlyOnFileApis() {
+        assertDependsOnlyOn(IDENTITY, ROOT, "java.io", "java.nio..");
+    }
+
+    @Test
+    void historyDependsOnlyOnImagesAndFiles() {
+        assertDependsOnlyOn(
+                "dev.weir.metadata.history",
+                ROOT,
+                CODEC,
+                IDENTITY,
+                RECORDS,
+                IMAGE,
+                "java.io",
+                "java.nio..");
+    }
+
+    @Test
+    void watchDependsOnlyOnImages() {
+        assertDependsOnlyOn("dev.weir.metadata.watch", IMAGE);
+    }
+
+    @Test
+    void controllerShellUsesOnlyLogInterface() {
+        assertDependsOnlyOn(
+                "dev.weir.metadata.controller",
+                ROOT,
+                CORE,
+                RECORDS,
+                IMAGE,
+                LOG,
+                "java.io",
+                "java.net",
+                "java.time",
+                "org.slf4j");
+    }
+
+    @Test
+    void commandCodecDependsOnlyOnCoreAndRecords() {
+        assertDependsOnlyOn(WIRE, ROOT, CORE, RECORDS, CODEC, SCHEMA, "com.google.protobuf");
+    }
+
+    @Test
+    void onlyCodecsDependOnSchema() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(SCHEMA, CODEC, IMAGE, WIRE, PEER)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(SCHEMA)
+                .because("the bytes of records can change without the rest")
+                .check(CLASSES);
+    }
+
+    @Test
+    void controllerCoreIsDeterministic() {
+        assertDependsOnlyOn(PEER_CORE);
+        assertDependsOnlyOn(TIMING_CORE);
+        assertDependsOnlyOn(CORE, RECORDS, CODEC, IMAGE, CONFIG, TIMING_CORE, "org.pcollections");
+        noClasses()
+                .that()
+                .resideInAnyPackage(CORE, TIMING_CORE, PEER_CORE)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..")
+                .orShould()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName("java.util.HashMap")
+                .orShould()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName("java.util.HashSet")
+                .orShould()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName("java.util.Random")
+                .orShould()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName("java.lang.Thread")
+                .orShould()
+                .callMethod(System.class, "currentTimeMillis")
+                .orShould()
+                .callMethod(System.class, "nanoTime")
+                .orShould()
+                .callMethod(UUID.class, "randomUUID")
+                .because("equal histories must lead to equal decisions, here and in the simulator")
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyShellAndQuorumDependOnCore() {
+        classes()
+                .that()
+                .resideInAPackage(CORE)
+                .should()
+                .onlyHaveDependentClassesThat()
+                .resideInAnyPackage(
+                        CORE, WIRE, "dev.weir.metadata.controller", "dev.weir.metadata.quorum")
+                .check(CLASSES);
+    }
+
+    private static void assertDependsOnlyOn(String packageName, String... others) {
+        var allowed = new String[others.length + 6];
+        allowed[0] = packageName;
+        allowed[1] = "java.lang..";
+        allowed[2] = "java.util..";
+        allowed[3] = "org.jspecify.annotations";
+        allowed[4] = NAMES;
+        allowed[5] = "dev.weir.common";
+        System.arraycopy(others, 0, allowed, 6, others.length);
+        classes()
+                .that()
+                .resideInAPackage(packageName)
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(allowed)
+                .check(CLASSES);
+    }
+}

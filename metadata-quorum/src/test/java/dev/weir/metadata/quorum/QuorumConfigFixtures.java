@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.history.ImageLookupResult;
+import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+
+/// Configurations as servers have them, but for what a test is about. No disk is too full for them.
+final class QuorumConfigFixtures {
+
+    private static final int ELECTION_TIMEOUT_MS = 800;
+    private static final QuorumConfig.HistoryConfig HISTORY =
+            new QuorumConfig.HistoryConfig(24 * 3_600_000L, 256L << 20);
+
+    private QuorumConfigFixtures() {}
+
+    /// The gate of a log that is started without images.
+    static VoterAdmissionGate gate(MetadataDirectory directory, HaltCallback halt) {
+        return new VoterAdmissionGate(
+                directory,
+                () -> ClusterImage.EMPTY,
+                _ -> new ImageLookupResult.Unavailable(0, 0),
+                halt);
+    }
+
+    /// A quorum of one on any loopback port.
+    static QuorumConfig singleVoter(Path directory, int nodeId) {
+        return singleVoter(directory, nodeId, 0, new SimpleMeterRegistry());
+    }
+
+    /// A quorum of one on a loopback port.
+    ///
+    /// @param port 0 for any free one
+    static QuorumConfig singleVoter(Path directory, int nodeId, int port, MeterRegistry meters) {
+        return new QuorumConfig(
+                directory,
+                nodeId,
+                null,
+                new QuorumConfig.Listener("127.0.0.1", port),
+                List.of(),
+                tuning(QuorumConfig.SnapshotConfig.DEFAULT),
+                meters);
+    }
+
+    static QuorumConfig.Tuning tuning(QuorumConfig.SnapshotConfig snapshots) {
+        return tuning(ELECTION_TIMEOUT_MS, snapshots);
+    }
+
+    static QuorumConfig.Tuning tuning(
+            int electionTimeoutMs, QuorumConfig.SnapshotConfig snapshots) {
+        return new QuorumConfig.Tuning(
+                electionTimeoutMs, snapshots, HISTORY, 0, ControllerSettings.DEFAULT);
+    }
+
+    static QuorumConfig.Tuning tuning(ControllerSettings controller) {
+        return new QuorumConfig.Tuning(
+                ELECTION_TIMEOUT_MS, QuorumConfig.SnapshotConfig.DEFAULT, HISTORY, 0, controller);
+    }
+
+    /// The same with another tuning.
+    static QuorumConfig with(QuorumConfig.Tuning tuning, QuorumConfig config) {
+        return new QuorumConfig(
+                config.directory(),
+                config.nodeId(),
+                config.clusterId(),
+                config.listener(),
+                config.voters(),
+                tuning,
+                config.meters());
+    }
+
+    /// The same with other voters.
+    static QuorumConfig with(List<QuorumConfig.Voter> voters, QuorumConfig config) {
+        return new QuorumConfig(
+                config.directory(),
+                config.nodeId(),
+                config.clusterId(),
+                config.listener(),
+                voters,
+                config.tuning(),
+                config.meters());
+    }
+
+    /// The same for a node that knows its cluster.
+    static QuorumConfig with(UUID clusterId, QuorumConfig config) {
+        return new QuorumConfig(
+                config.directory(),
+                config.nodeId(),
+                clusterId,
+                config.listener(),
+                config.voters(),
+                config.tuning(),
+                config.meters());
+    }
+}

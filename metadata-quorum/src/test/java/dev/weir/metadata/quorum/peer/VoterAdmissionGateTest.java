@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.weir.metadata.history.ImageLookupResult;
+import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.peer.core.LogDivergence;
+import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
+import dev.weir.metadata.v1.VoterStatusRequest;
+
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// One gate over an empty Raft log whose set of voters the test controls.
+class VoterAdmissionGateTest {
+
+    private static final int CLOSED_PORT = 9;
+
+    private static final RequestVoteRequestProto VOTE =
+            RequestVoteRequestProto.newBuilder().setCandidateTerm(1).build();
+
+    @TempDir private Path temporary;
+    private final List<Server> servers = new ArrayList<>();
+    private MetadataDirectory directory;
+    private RaftPeer self;
+    private VoterAdmissionGate gate;
+    private volatile Supplier<List<RaftPeer>> voters = List::of;
+
+    @BeforeEach
+    void formatDirectory() {
+        MetadataQuorum.format(temporary, UUID.randomUUID(), 1);
+        directory = MetadataDirectory.open(temporary, 1, null);
+        self = peer(directory.identity().peerId(), CLOSED_PORT);
+    }
+
+    @AfterEach
+    void closeGate() {
+        gate.close();
+        servers.forEach(Server::shutdownNow);
+        directory.close();
+    }
+
+    @Test
+    void addedVoterRejectsLeaderThatItCannotCall() {
+        var leader = peer(name(2), CLOSED_PORT);
+        voters = () -> List.of(leader);
+        open(() -> ClusterImage.EMPTY);
+        assertThat(gate.admitsLeader(name(2), 1)).isTrue();
+
+        voters = () -> List.of(leader, self);
+        refresh();
+
+        assertThat(gate.admitsLeader(name(2), 1)).isFalse();
+    }
+
+    @Test
+    void concurrentRefreshesKeepTheNewerVoterSet() throws InterruptedException {
+        // The gate reports a persisted divergence only while it counts that node as a voter.
+        var divergences =
+                new TreeMap<>(Map.of(name(2), new LogDivergence(UUID.randomUUID(), "", true)));
+        new VoterStateFile(temporary)
+                .write(new PersistedVoterState(List.of(), new TreeMap<>(), false, 0, divergences));
+        // Status calls wait for the image, so they cause no further refresh.
+        var image = new CompletableFuture<ClusterImage>();
+        open(image::join);
+        var readStarted = new CompletableFuture<Boolean>();
+        var olderVoters = new CompletableFuture<List<RaftPeer>>();
+        try {
+            voters =
+                    () -> {
+                        readStarted.complete(true);
+                        return olderVoters.join();
+                    };
+            var older = Thread.ofPlatform().daemon().start(this::refresh);
+            await(readStarted::isDone);
+            voters = () -> List.of(self, peer(name(2), CLOSED_PORT));
+            var newer = Thread.ofPlatform().daemon().start(this::refresh);
+            await(() -> !newer.isAlive() || newer.getState() == Thread.State.BLOCKED);
+
+            olderVoters.complete(List.of());
+            older.join();
+            newer.join();
+
+            assertThat(gate.divergences()).containsOnlyKeys(2);
+        } finally {
+            olderVoters.complete(List.of());
+            image.complete(ClusterImage.EMPTY);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void voteWaitsForThreeCallsToRunningVoterThatDoesNotRespond() throws IOException {
+        var confirming = openWithConfirmingVoter();
+        var calls = new AtomicInteger();
+        var slow = serve(3, calls::incrementAndGet, false);
+
+        voters = () -> List.of(self, confirming, slow);
+
+        await(() -> gate.canVote(name(2), VOTE));
+        assertThat(calls).hasValueGreaterThanOrEqualTo(3);
+    }
+
+    /// The kernel accepts the connection, as it does for a stopped process.
+    @Test
+    @Tag("long")
+    void callWithoutHandshakeDoesNotCountAsSlow() throws IOException {
+        open(() -> ClusterImage.EMPTY);
+        try (var silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            var isSlow = new CompletableFuture<Boolean>();
+            try (var caller =
+                    new VoterStatusClient(
+                            "127.0.0.1:" + silent.getLocalPort(),
+                            client -> {
+                                var _ =
+                                        catchThrowable(
+                                                () ->
+                                                        client.call(
+                                                                VoterStatusRequest
+                                                                        .getDefaultInstance()));
+                                isSlow.complete(client.isSlow());
+                                return VoterStatusClient.Outcome.SETTLED;
+                            })) {
+                caller.start();
+                await(isSlow::isDone);
+            }
+
+            assertThat(isSlow).isCompletedWithValue(false);
+        }
+    }
+
+    /// A voter without the status service is trusted, so it completes a majority.
+    private RaftPeer openWithConfirmingVoter() throws IOException {
+        var confirming = serve(2, () -> {}, true);
+        voters = () -> List.of(self, confirming);
+        open(() -> ClusterImage.EMPTY);
+        await(() -> gate.canVote(name(2), VOTE));
+        return confirming;
+    }
+
+    /// Starts a server that fails each status call as unimplemented, or never responds.
+    private RaftPeer serve(int nodeId, Runnable onCall, boolean responds) throws IOException {
+        var service =
+                ServerServiceDefinition.builder(VoterAdmissionGate.SERVICE)
+                        .addMethod(
+                                VoterCodec.GET_STATUS,
+                                ServerCalls.asyncUnaryCall(
+                                        (_, observer) -> {
+                                            onCall.run();
+                                            if (responds) {
+                                                observer.onError(
+                                                        Status.UNIMPLEMENTED.asException());
+                                            }
+                                        }))
+                        .build();
+        var address = new InetSocketAddress("127.0.0.1", 0);
+        var server = NettyServerBuilder.forAddress(address).addService(service).build().start();
+        servers.add(server);
+        return peer(name(nodeId), server.getPort());
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (!condition.getAsBoolean()) {
+            assertThat(deadlineNs - System.nanoTime()).as("time left to wait").isPositive();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+        }
+    }
+
+    private void open(Supplier<ClusterImage> image) {
+        gate =
+                new VoterAdmissionGate(
+                        directory,
+                        image,
+                        _ -> new ImageLookupResult.Unavailable(0, 0),
+                        (_, _) -> {});
+        gate.open(emptyLog(RaftServer.Division.class));
+    }
+
+    /// A vote request makes the gate read the Raft state on the calling thread.
+    private void refresh() {
+        var _ = gate.canVote(name(2), VOTE);
+    }
+
+    /// Implements the Ratis interfaces that [LocalRaftLogReader] reads.
+    private <T> T emptyLog(Class<T> type) {
+        return type.cast(
+                Proxy.newProxyInstance(
+                        type.getClassLoader(),
+                        new Class<?>[] {type},
+                        (_, method, _) ->
+                                switch (method.getName()) {
+                                    case "getCurrentPeers" -> voters.get();
+                                    case "getPreviousPeers" -> List.of();
+                                    case "isLeader" -> false;
+                                    case "getCurrentTerm" -> 0L;
+                                    case "getLastCommittedIndex",
+                                            "getFlushIndex",
+                                            "getSnapshotIndex" ->
+                                            -1L;
+                                    case "get", "getLastEntryTermIndex", "getLatestSnapshot" ->
+                                            null;
+                                    default -> emptyLog(method.getReturnType());
+                                }));
+    }
+
+    private static String name(int nodeId) {
+        return nodeId + "-" + new UUID(0, nodeId);
+    }
+
+    private static RaftPeer peer(String name, int port) {
+        return RaftPeer.newBuilder().setId(name).setAddress("127.0.0.1:" + port).build();
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.record;
+
+import static dev.weir.record.RecordBatchFormat.*;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/// Takes records out of stored batches, as compaction does. What stays keeps its offset, its time
+/// and its bytes; the batch keeps its offsets, its epoch and its producer's sequences.
+public final class RecordBatchFilter {
+
+    /// Says of a record whether it stays.
+    @FunctionalInterface
+    public interface RecordPredicate {
+
+        /// @param key `null`: none; good during the call
+        /// @param isTombstone whether it has no value
+        boolean shouldRetain(long offset, @Nullable ByteBuffer key, boolean isTombstone);
+    }
+
+    private RecordBatchFilter() {}
+
+    /// Filters a complete batch.
+    ///
+    /// @return the batch, big-endian, from index 0 to the limit, perhaps without records; the bytes
+    ///   of the one given if all records stay, or if what stays would take more room than before
+    /// @throws RecordFormatException if its records cannot be read
+    public static ByteBuffer filter(RecordBatch batch, RecordPredicate predicate) {
+        var retained = new RetainedRecords(batch.sizeBytes());
+        try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
+            for (int i = 0; i < batch.recordCount(); i++) {
+                cursor.advance();
+                long offset = batch.baseOffset() + cursor.offsetDelta();
+                if (predicate.shouldRetain(offset, cursor.key(), cursor.value() == null)) {
+                    retained.add(cursor.bytes(), cursor.timestampDelta());
+                }
+            }
+        }
+        if (retained.count == batch.recordCount()) {
+            return batch.bytes();
+        }
+        var rebuilt = rebuild(batch, retained);
+        return rebuilt.limit() > batch.sizeBytes() ? batch.bytes() : rebuilt;
+    }
+
+    /// Records that stay, behind room for the header.
+    private static final class RetainedRecords {
+
+        byte[] bytes;
+        int size = HEADER_BYTES;
+        int count;
+        long maxDelta = Long.MIN_VALUE;
+
+        RetainedRecords(int initialBytes) {
+            bytes = new byte[initialBytes];
+        }
+
+        void add(ByteBuffer record, long timestampDelta) {
+            int length = record.remaining();
+            if (length > bytes.length - size) {
+                bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, size + length));
+            }
+            record.get(bytes, size, length);
+            size += length;
+            count++;
+            maxDelta = Math.max(maxDelta, timestampDelta);
+        }
+    }
+
+    private static ByteBuffer rebuild(RecordBatch batch, RetainedRecords retained) {
+        var bytes = retained.bytes;
+        int size = retained.size;
+        var codec = retained.count == 0 ? Compression.NONE : batch.compression();
+        if (codec != Compression.NONE) {
+            var compressed = Codecs.compress(codec, bytes, HEADER_BYTES, size - HEADER_BYTES);
+            if (compressed.length < size - HEADER_BYTES) {
+                System.arraycopy(compressed, 0, bytes, HEADER_BYTES, compressed.length);
+                size = HEADER_BYTES + compressed.length;
+            } else {
+                codec = Compression.NONE;
+            }
+        }
+        batch.buffer().get(batch.position(), bytes, 0, HEADER_BYTES);
+        var result = ByteBuffer.wrap(bytes, 0, size).slice();
+        result.putInt(BATCH_LENGTH_POSITION, size - LENGTH_PREFIX_BYTES)
+                .putShort(
+                        ATTRIBUTES_POSITION,
+                        (short) ((batch.attributes() & ~COMPRESSION_MASK) | codec.id()))
+                .putInt(RECORD_COUNT_POSITION, retained.count);
+        if (retained.count > 0 && batch.timestampType() == TimestampType.CREATE_TIME) {
+            result.putLong(MAX_TIMESTAMP_POSITION, batch.baseTimestampMs() + retained.maxDelta);
+        }
+        return result.putInt(CRC_POSITION, RecordBatch.at(result, 0).computeCrc());
+    }
+}

@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import dev.weir.common.IsrMember;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// The sessions of a leader's followers, in one leader epoch.
+///
+/// Owned by the leader's side; not thread-safe. Bounded by the number of replicas.
+final class FollowerSessionManager {
+
+    /// Behind for longer than this without a word, in its log or in the high watermark, a follower
+    /// is pushed something.
+    static final long IDLE_PUSH_MS = 200;
+
+    /// How often a follower is told that its session is over.
+    static final long REJECT_INTERVAL_MS = 1_000;
+
+    /// A member of the ISR that is receiving a large batch may be behind for this multiple of the
+    /// lag time. The default comes to Kafka's 30 s, enough for 32 MiB at 10 Mbit/s. There is a
+    /// limit because the high watermark waits for the member.
+    static final int SLOW_TRANSFER_LAG_FACTOR = 3;
+
+    /// A leader with a follower that is behind gets a tick every 50 ms. A longer gap than this is
+    /// the leader's own pause, after which followers get as long again to respond.
+    static final long PAUSE_MS = 2_000;
+
+    private final ReplicaContext context;
+    private final int leaderEpoch;
+    private final TreeMap<Integer, FollowerSession> followers = new TreeMap<>();
+
+    /// Measures how long the leader's own disk lags behind its log, in the same way as for a
+    /// follower.
+    private final FollowerSession ownDisk;
+
+    /// The lag of the leader's own disk just before its last flush completed.
+    private long lastOwnLagMs;
+
+    private long checkedMs;
+    private long graceUntilMs = Long.MIN_VALUE;
+
+    FollowerSessionManager(ReplicaContext context) {
+        this.ownDisk =
+                new FollowerSession(context.nodeId(), context.ends().appended(), context.nowMs());
+        this.checkedMs = context.nowMs();
+        this.context = context;
+        this.leaderEpoch = context.committed().leaderEpoch();
+    }
+
+    Optional<FollowerSession> follower(int nodeId) {
+        return Optional.ofNullable(followers.get(nodeId));
+    }
+
+    /// What a replica is known to hold, this one included.
+    ReplicaOffsets endsOf(int member) {
+        if (member == context.nodeId()) {
+            var ends = context.ends();
+            return new ReplicaOffsets(member, ends.appended(), ends.durable());
+        }
+        var follower = followers.get(member);
+        return follower == null ? new ReplicaOffsets(member, 0, 0) : follower.ends();
+    }
+
+    /// The durable end of a replica, this one included; [FollowerSession#UNKNOWN] is below any.
+    long durableEndOf(int member) {
+        if (member == context.nodeId()) {
+            return context.ends().durable();
+        }
+        var follower = followers.get(member);
+        return follower == null ? FollowerSession.UNKNOWN : follower.durableEnd();
+    }
+
+    /// How far all replicas are, this one first.
+    ///
+    /// @param awaited whom the high watermark waits for
+    List<ReplicaProgress> progress(Collection<Integer> awaited, long nowMs) {
+        var ends = context.ends();
+        var all = new ArrayList<ReplicaProgress>();
+        all.add(
+                new ReplicaProgress(
+                        context.nodeId(),
+                        true,
+                        true,
+                        OptionalLong.of(ends.appended()),
+                        OptionalLong.of(ends.durable()),
+                        0));
+        for (var follower : followers.values()) {
+            long lagMs = isBehind(follower) ? nowMs - follower.caughtUpMs() : 0;
+            all.add(follower.progress(awaited.contains(follower.nodeId()), lagMs));
+        }
+        return all;
+    }
+
+    /// The member as a proposal names it: by the process whose ends justify it.
+    IsrMember member(int nodeId) {
+        if (nodeId == context.nodeId()) {
+            return new IsrMember(nodeId, context.identity().incarnation());
+        }
+        var follower = followers.get(nodeId);
+        var session = follower == null ? null : follower.id();
+        return new IsrMember(
+                nodeId, session == null ? registeredIncarnation(nodeId) : session.incarnation());
+    }
+
+    private UUID registeredIncarnation(int nodeId) {
+        return context.committed()
+                .replica(nodeId)
+                .map(AssignedReplica::incarnation)
+                .orElse(AssignedReplica.UNREGISTERED);
+    }
+
+    // ---- what the image says
+
+    /// Brings the followers in line with the image.
+    void onImage() {
+        var logEnd = context.ends().appended();
+        for (var nodeId : context.committed().replicaIds()) {
+            if (nodeId != context.nodeId()) {
+                followers.computeIfAbsent(
+                        nodeId, id -> new FollowerSession(id, logEnd, context.nowMs()));
+            }
+        }
+        for (var follower : followers.values()) {
+            var session = follower.id();
+            var hasRestarted =
+                    session != null
+                            && !session.incarnation()
+                                    .equals(registeredIncarnation(follower.nodeId()));
+            if (hasRestarted) {
+                updateLag(follower);
+                stop(follower);
+                follower.reset();
+            }
+        }
+        followers.values().removeIf(f -> context.committed().replica(f.nodeId()).isEmpty());
+    }
+
+    /// The topic's durability changed, and with it the end that counts.
+    void onDurabilityChanged() {
+        followers.values().forEach(follower -> follower.restartLag(context.nowMs()));
+    }
+
+    private void stop(FollowerSession follower) {
+        if (follower.isPushing()) {
+            context.emit(new ReplicaEffect.StopPush(follower.nodeId()));
+            follower.onPushStopped();
+        }
+    }
+
+    /// Stops all.
+    void stopAll() {
+        followers.values().forEach(this::stop);
+    }
+
+    // ---- what followers say
+
+    /// Begins a session, if it may be begun.
+    void onOpen(int fromNode, ReplicaMessage.OpenSession open) {
+        var follower = followers.get(fromNode);
+        var replica = context.committed().replica(fromNode);
+        if (follower == null || replica.isEmpty()) {
+            return;
+        }
+        if (follower.isStale(open.session())) {
+            return;
+        }
+        if (open.leaderEpoch() != leaderEpoch
+                || !open.session().incarnation().equals(replica.get().incarnation())
+                || !open.directoryId().equals(replica.get().directoryId())) {
+            ReplicaMessageRejector.reject(fromNode, open, context);
+            return;
+        }
+        updateLag(follower);
+        stop(follower);
+        follower.begin(open.session(), open.lane());
+        follower.setDiskFull(open.isDiskFull());
+        respondToOpen(follower, open);
+    }
+
+    private void respondToOpen(FollowerSession follower, ReplicaMessage.OpenSession open) {
+        var log = context.log();
+        var session = open.session();
+        var logEnd = context.ends().appended();
+        switch (LogComparison.of(log, logEnd, open.fetchOffset(), open.lastEpoch())) {
+            case LogComparison.Matching _ -> {
+                follower.accept(context.nowMs());
+                context.emit(
+                        new ReplicaEffect.StartPush(
+                                follower.nodeId(), session, open.lane(), open.fetchOffset()));
+            }
+            case LogComparison.Diverged(int epoch, long endOffset) -> {
+                recordMissingCommitted(follower, open, endOffset);
+                send(follower, new ReplicaMessage.Diverged(session, leaderEpoch, epoch, endOffset));
+            }
+            case LogComparison.ResetRequired _ -> {
+                var point = log.resetPoint();
+                recordMissingCommitted(follower, open, point.logStart());
+                send(
+                        follower,
+                        new ReplicaMessage.Reset(
+                                session,
+                                leaderEpoch,
+                                point.logStart(),
+                                point.epochHistory(),
+                                point.producerStates()));
+            }
+        }
+    }
+
+    private static void recordMissingCommitted(
+            FollowerSession follower, ReplicaMessage.OpenSession open, long end) {
+        if (end < open.highWatermark()) {
+            follower.setLeaderMissingOffset(end);
+        }
+    }
+
+    private void send(FollowerSession follower, ReplicaMessage message) {
+        context.emit(new ReplicaEffect.Send(follower.nodeId(), follower.lane(), message));
+    }
+
+    /// Takes an acknowledgement, if it is of the current session.
+    ///
+    /// @return `true` if it counts
+    boolean onAck(int fromNode, ReplicaMessage.Ack ack) {
+        var follower = followers.get(fromNode);
+        if (follower == null || !ack.session().equals(follower.id())) {
+            return false;
+        }
+        if (!follower.isAccepted()) {
+            return false;
+        }
+        if (ack.appendedEnd() > context.ends().appended() || ack.durableEnd() > ack.appendedEnd()) {
+            // No follower can hold what its leader does not: this one is not to be believed.
+            abortSession(follower);
+            follower.reset();
+            return false;
+        }
+        follower.onAck(ack, context.nowMs());
+        updateLag(follower);
+        if (follower.isPushing()) {
+            context.emit(new ReplicaEffect.AdvancePushWindow(fromNode, ack.appendedEnd()));
+        }
+        return true;
+    }
+
+    /// The high watermark rose: followers where readers wait for that hear of it at once.
+    void onCommitted() {
+        for (var follower : followers.values()) {
+            if (follower.isPushing() && follower.hasReaders()) {
+                context.emit(new ReplicaEffect.ForcePush(follower.nodeId()));
+            }
+        }
+    }
+
+    // ---- broken feeds
+
+    /// What was on its way may be lost: the follower has to begin a session anew.
+    void onLinkBroken(int node, ReplicationLane lane) {
+        var follower = followers.get(node);
+        if (follower != null && follower.lane() == lane) {
+            stop(follower);
+        }
+    }
+
+    void onPushFailed(int node, ReplicationSessionId session) {
+        var follower = followers.get(node);
+        if (follower != null && session.equals(follower.id())) {
+            abortSession(follower);
+        }
+    }
+
+    private void abortSession(FollowerSession follower) {
+        stop(follower);
+        var session = follower.id();
+        if (session != null) {
+            ReplicaMessageRejector.reject(follower.nodeId(), follower.lane(), session, context);
+            follower.recordContact(context.nowMs());
+        }
+    }
+
+    // ---- time
+
+    /// The log is about to grow, or a follower to be forgotten: who holds all of it is caught up.
+    void updateLags() {
+        followers.values().forEach(this::updateLag);
+        updateOwnLag();
+    }
+
+    /// Records that a flush of the leader's own log has completed.
+    void onFlushed() {
+        lastOwnLagMs = context.nowMs() - ownDisk.caughtUpMs();
+        updateOwnLag();
+    }
+
+    private void updateOwnLag() {
+        ownDisk.updateLag(context.ends().durable(), context.ends().appended(), context.nowMs());
+    }
+
+    /// Detects a pause of the leader since the last call. Call it before [#mustLeaveIsr].
+    void checkForPause() {
+        if (context.nowMs() - checkedMs > PAUSE_MS) {
+            graceUntilMs = context.nowMs() + Math.min(PAUSE_MS, context.limits().lagTimeMaxMs());
+        }
+        checkedMs = context.nowMs();
+    }
+
+    /// Returns whether an ISR member is lagging for a reason other than the leader's own pause.
+    boolean mustLeaveIsr(int nodeId) {
+        return context.nowMs() >= graceUntilMs && isLagging(nodeId);
+    }
+
+    /// Returns the lag time, or three times the lag of the leader's own disk if that is longer.
+    /// Removing a follower that is no slower than its leader would not speed up any write.
+    private long toleratedLagMs() {
+        long maxMs = context.limits().lagTimeMaxMs();
+        if (context.durability() != Durability.FSYNC) {
+            return maxMs;
+        }
+        boolean isFlushing = context.ends().durable() < context.ends().appended();
+        long ownLagMs = isFlushing ? context.nowMs() - ownDisk.caughtUpMs() : 0;
+        return Math.max(maxMs, 3 * Math.max(ownLagMs, lastOwnLagMs));
+    }
+
+    private void updateLag(FollowerSession follower) {
+        follower.updateLag(
+                follower.end(context.durability()), context.ends().appended(), context.nowMs());
+    }
+
+    /// Restarts the lag time of an ISR member, within [#SLOW_TRANSFER_LAG_FACTOR].
+    void onSlowTransfer(int node, ReplicationLane lane) {
+        var follower = followers.get(node);
+        if (follower != null
+                && follower.isPushing()
+                && follower.lane() == lane
+                && context.committed().isr().contains(node)) {
+            follower.onTransferProgress(context.nowMs());
+        }
+    }
+
+    /// Whether a follower has been behind for longer than it may.
+    boolean isLagging(int nodeId) {
+        var follower = followers.get(nodeId);
+        if (follower == null || !isBehind(follower)) {
+            return false;
+        }
+        long maxMs = context.limits().lagTimeMaxMs();
+        if (context.nowMs() - follower.caughtUpMs() <= toleratedLagMs()) {
+            return false;
+        }
+        return context.nowMs() - Math.max(follower.caughtUpMs(), follower.lastTransferProgressMs())
+                        > maxMs
+                || (context.nowMs() - follower.caughtUpMs()) / SLOW_TRANSFER_LAG_FACTOR > maxMs;
+    }
+
+    private boolean isBehind(FollowerSession follower) {
+        return follower.end(context.durability()) < context.ends().appended();
+    }
+
+    void onTick() {
+        for (var follower : followers.values()) {
+            var idleMs = context.nowMs() - follower.lastContactMs();
+            if (follower.isPushing()) {
+                if (needsPush(follower) && idleMs >= IDLE_PUSH_MS) {
+                    follower.recordContact(context.nowMs());
+                    context.emit(new ReplicaEffect.ForcePush(follower.nodeId()));
+                }
+            } else if (needsRejection(follower) && idleMs >= REJECT_INTERVAL_MS) {
+                abortSession(follower);
+            }
+        }
+    }
+
+    private boolean needsRejection(FollowerSession follower) {
+        return follower.isBroken() && context.committed().isEligible(follower.nodeId());
+    }
+
+    boolean wantsTicks() {
+        for (var follower : followers.values()) {
+            if (follower.isPushing() ? needsPush(follower) : needsTickWithoutPush(follower)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean needsPush(FollowerSession follower) {
+        return isBehind(follower)
+                || follower.reportedHighWatermark() < context.highWatermark().offset();
+    }
+
+    private boolean needsTickWithoutPush(FollowerSession follower) {
+        return needsRejection(follower) || isInSyncAndBehind(follower);
+    }
+
+    private boolean isInSyncAndBehind(FollowerSession follower) {
+        return context.committed().isr().contains(follower.nodeId()) && isBehind(follower);
+    }
+}

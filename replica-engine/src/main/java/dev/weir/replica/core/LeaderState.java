@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import dev.weir.common.IsrMember;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// A leader's dealings with its followers and with the controller, in one leader epoch.
+///
+/// Owned by the replica; not thread-safe.
+final class LeaderState implements EpochState {
+
+    private final ReplicaContext context;
+    private final int leaderEpoch;
+
+    /// Log end at the election.
+    private final long epochStartOffset;
+
+    private final FollowerSessionManager sessions;
+    private final IsrProposalTracker proposals;
+    private final IsrExpansionBackoff rejectedFollowers;
+    private final FsyncConfirmationTracker fsyncConfirmation;
+
+    /// Begins to lead, in the epoch of the committed state.
+    LeaderState(ReplicaContext context) {
+        this.context = context;
+        this.leaderEpoch = context.committed().leaderEpoch();
+        this.epochStartOffset = context.ends().appended();
+        this.sessions = new FollowerSessionManager(context);
+        this.proposals = new IsrProposalTracker(context);
+        this.rejectedFollowers = new IsrExpansionBackoff(context);
+        this.fsyncConfirmation = new FsyncConfirmationTracker(context);
+        sessions.onImage();
+    }
+
+    // ---- events
+
+    @Override
+    public void onImage(PartitionConfig previousConfig, boolean partitionEpochChanged) {
+        sessions.onImage();
+        if (previousConfig.durability() != context.durability()) {
+            sessions.onDurabilityChanged();
+        }
+        if (partitionEpochChanged) {
+            fsyncConfirmation.onImage();
+        }
+        onIsrChanged();
+    }
+
+    @Override
+    public void onEvent(ReplicaEvent.ReplicationEvent event) {
+        switch (event) {
+            case ReplicaEvent.Received(int fromNode, ReplicaMessage message) ->
+                    onMessage(fromNode, message);
+            case ReplicaEvent.LinkBroken(int node, ReplicationLane lane) ->
+                    sessions.onLinkBroken(node, lane);
+            case ReplicaEvent.SlowTransfer(int node, ReplicationLane lane) ->
+                    sessions.onSlowTransfer(node, lane);
+            case ReplicaEvent.PushFailed(int follower, ReplicationSessionId session) ->
+                    sessions.onPushFailed(follower, session);
+            case ReplicaEvent.IsrResponse(long proposalNumber, AlterIsrOutcome outcome) ->
+                    onIsrResponse(proposalNumber, outcome);
+        }
+    }
+
+    private void onMessage(int fromNode, ReplicaMessage message) {
+        switch (message) {
+            case ReplicaMessage.OpenSession open -> sessions.onOpen(fromNode, open);
+            case ReplicaMessage.Ack ack -> {
+                if (ack.leaderEpoch() == leaderEpoch && sessions.onAck(fromNode, ack)) {
+                    maybeAdvanceHighWatermark();
+                    maybeChangeIsr();
+                }
+            }
+            case ReplicaMessage.ToFollower _ -> ReplicaMessageRejector.drop(message, context);
+        }
+    }
+
+    private void onIsrResponse(long proposalNumber, AlterIsrOutcome outcome) {
+        switch (outcome) {
+            case AlterIsrOutcome.Accepted accepted -> {
+                if (accepted.leaderEpoch() == leaderEpoch && isNewer(accepted)) {
+                    context.committed().apply(accepted);
+                    onIsrChanged();
+                }
+            }
+            case AlterIsrOutcome.Rejected rejected -> {
+                var committedIsr = members(context.committed().isr());
+                if (proposals.onRejected(proposalNumber, rejected, committedIsr)) {
+                    rejectedFollowers.onRejected();
+                }
+            }
+            case AlterIsrOutcome.Unknown _ -> proposals.onUnknown(proposalNumber);
+        }
+    }
+
+    private boolean isNewer(AlterIsrOutcome.Accepted accepted) {
+        return accepted.partitionEpoch() > context.committed().partitionEpoch();
+    }
+
+    @Override
+    public void onAppended(long endOffset) {
+        sessions.updateLags();
+        context.ends().onAppended(endOffset);
+        maybeAdvanceHighWatermark();
+    }
+
+    @Override
+    public void onAppendRejected() {
+        context.ends().onAppendRejected();
+    }
+
+    @Override
+    public void onFlushed() {
+        sessions.onFlushed();
+        maybeAdvanceHighWatermark();
+    }
+
+    @Override
+    public void onTruncated() {
+        throw new IllegalStateException("a leader's log was cut");
+    }
+
+    @Override
+    public void onTick() {
+        sessions.onTick();
+        maybeChangeIsr();
+        proposals.onTick();
+        fsyncConfirmation.onTick(proposals.maximalIsr(), sessions);
+    }
+
+    @Override
+    public boolean wantsTicks() {
+        return proposals.isPending()
+                || fsyncConfirmation.isRequired()
+                || sessions.wantsTicks()
+                || rejectedFollowers.wantsTicks();
+    }
+
+    @Override
+    public boolean isTruncating() {
+        return false;
+    }
+
+    @Override
+    public void close() {
+        sessions.stopAll();
+    }
+
+    // ---- the in-sync set and the high watermark
+
+    private void onIsrChanged() {
+        proposals.onPartitionEpoch();
+        maybeAdvanceHighWatermark();
+        maybeChangeIsr();
+    }
+
+    /// Moves the high watermark over what every member that may be in sync holds.
+    ///
+    /// An ELR that is not empty says that the controller finds the ISR too small, by a
+    /// `min.insync.replicas` that may be newer than the one here: its members must keep on holding
+    /// everything committed.
+    private void maybeAdvanceHighWatermark() {
+        var committed = context.committed();
+        var isTooSmall = committed.isr().size() < committed.minIsr(context.config());
+        if (isTooSmall || !committed.elr().isEmpty()) {
+            return;
+        }
+        if (context.highWatermark().advance(endsOf(proposals.maximalIsr()), context.durability())) {
+            sessions.onCommitted();
+        }
+    }
+
+    /// Exclusive end of what every replica that is or may be in sync has on stable storage.
+    long minDurableOffset() {
+        return endsOf(proposals.maximalIsr()).stream()
+                .mapToLong(ReplicaOffsets::durableOffset)
+                .min()
+                .orElse(0);
+    }
+
+    /// Returns the error for `acks=all` if the ISR is below its minimum only because disks are
+    /// full. The leader then appends nothing, so it would never find a full disk by itself.
+    ProduceOutcome.@Nullable LogDirFull checkFullDisks() {
+        var committed = context.committed();
+        int missing = committed.minIsr(context.config()) - committed.isr().size();
+        if (missing <= 0) {
+            return null;
+        }
+        var full =
+                committed.replicaIdsAscending().stream()
+                        .filter(
+                                node ->
+                                        !committed.isr().contains(node)
+                                                && committed.isEligible(node))
+                        .filter(
+                                node ->
+                                        sessions.follower(node)
+                                                .filter(FollowerSession::isDiskFull)
+                                                .isPresent())
+                        .toList();
+        return full.size() < missing
+                ? null
+                : new ProduceOutcome.LogDirFull(
+                        "the disks of nodes "
+                                + full
+                                + " are full, so fewer replicas than min.insync.replicas are in"
+                                + " sync");
+    }
+
+    /// How far all replicas are, this one first.
+    List<ReplicaProgress> progress(long nowMs) {
+        return sessions.progress(proposals.maximalIsr(), nowMs);
+    }
+
+    /// What replicas are known to hold, in the order asked for.
+    List<ReplicaOffsets> endsOf(Collection<Integer> members) {
+        var ends = new ArrayList<ReplicaOffsets>(members.size());
+        for (var member : members) {
+            ends.add(sessions.endsOf(member));
+        }
+        return ends;
+    }
+
+    /// Proposes another ISR if a member lags or a follower may join.
+    private void maybeChangeIsr() {
+        sessions.checkForPause();
+        if (proposals.isPending()) {
+            return;
+        }
+        var isr = context.committed().isr();
+        var joining = rejectedFollowers.filterEligible(joinable());
+        var newIsr = new ArrayList<Integer>();
+        for (var node : context.committed().replicaIds()) {
+            if (isr.contains(node) ? !sessions.mustLeaveIsr(node) : joining.containsKey(node)) {
+                newIsr.add(node);
+            }
+        }
+        if (newIsr.size() != isr.size() || !newIsr.containsAll(isr)) {
+            rejectedFollowers.onProposed(joining);
+            proposals.propose(members(newIsr));
+        }
+    }
+
+    /// The sessions of those outside of the ISR that may join it, by node.
+    private SortedMap<Integer, ReplicationSessionId> joinable() {
+        var isFull = context.committed().isr().size() == context.committed().replicaIds().size();
+        if (isFull) {
+            // With every acknowledgement, nearly always.
+            return Collections.emptySortedMap();
+        }
+        var joinable = new TreeMap<Integer, ReplicationSessionId>();
+        for (var node : context.committed().replicaIds()) {
+            var follower = sessions.follower(node).filter(this::mayJoin).orElse(null);
+            var session = follower == null ? null : follower.id();
+            if (session != null && !context.committed().isr().contains(node)) {
+                joinable.put(node, session);
+            }
+        }
+        return joinable;
+    }
+
+    private boolean mayJoin(FollowerSession follower) {
+        var end = follower.end(context.durability());
+        var reachesHighWatermark = end >= context.highWatermark().offset();
+        var reachesEpochStart = end >= epochStartOffset;
+        return follower.isPushing()
+                && follower.lane() == ReplicationLane.IN_SYNC
+                && reachesHighWatermark
+                && reachesEpochStart
+                && !sessions.isLagging(follower.nodeId())
+                && context.committed().isEligible(follower.nodeId());
+    }
+
+    private List<IsrMember> members(List<Integer> nodes) {
+        return nodes.stream().map(sessions::member).toList();
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicaStateSnapshot;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayDeque;
+
+/// What a turn has to tell others, kept until its state is published.
+///
+/// **Threading:** the partition's turn.
+final class DeferredEffects {
+
+    private final TopicIdPartition partition;
+    private final PartitionPorts ports;
+    private final ArrayDeque<ReplicaEffect> effects = new ArrayDeque<>(1);
+    private @Nullable PartitionReader reader;
+
+    DeferredEffects(TopicIdPartition partition, PartitionPorts ports) {
+        this.partition = partition;
+        this.ports = ports;
+    }
+
+    void connect(PartitionReader partitionReader) {
+        reader = partitionReader;
+    }
+
+    /// Takes an answer, a message or a request. An acknowledgement replaces the one right before
+    /// it.
+    void add(ReplicaEffect effect) {
+        if (effect instanceof ReplicaEffect.Send next
+                && effects.peekLast() instanceof ReplicaEffect.Send last
+                && isNewerAck(last, next)) {
+            effects.removeLast();
+        }
+        effects.add(effect);
+    }
+
+    private static boolean isNewerAck(ReplicaEffect.Send last, ReplicaEffect.Send next) {
+        return last.message() instanceof ReplicaMessage.Ack before
+                && next.message() instanceof ReplicaMessage.Ack after
+                && last.toNode() == next.toNode()
+                && last.lane() == next.lane()
+                && before.session().equals(after.session());
+    }
+
+    /// Tells everything.
+    ///
+    /// @param view as published
+    void deliver(ReplicaStateSnapshot view) {
+        ReplicaEffect effect;
+        while ((effect = effects.poll()) != null) {
+            if (effect instanceof ReplicaEffect.CompleteProduce(var ticket, var outcome)) {
+                ((QueuedProduce) ticket).complete(outcome);
+            } else if (effect instanceof ReplicaEffect.CompleteFetch(var ticket, var decision)) {
+                reader().applyDecision((QueuedFetch) ticket, view, decision);
+            } else if (effect instanceof ReplicaEffect.Send(int toNode, var lane, var message)) {
+                ports.links().send(toNode, lane, partition, message);
+            } else if (effect instanceof ReplicaEffect.ProposeIsr proposal) {
+                ports.controller().proposeIsr(partition, proposal);
+            } else if (effect instanceof ReplicaEffect.ConfirmFsync confirmation) {
+                ports.controller().confirmFsync(partition, confirmation);
+            } else if (effect instanceof ReplicaEffect.ReportIncompleteLeader report) {
+                ports.controller().reportIncompleteLeader(partition, report);
+            } else {
+                throw new IllegalStateException("not for others: " + effect);
+            }
+        }
+    }
+
+    private PartitionReader reader() {
+        if (reader == null) {
+            throw new IllegalStateException("not connected");
+        }
+        return reader;
+    }
+}

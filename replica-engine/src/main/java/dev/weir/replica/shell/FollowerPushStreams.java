@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.log.PartitionLog;
+import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.ReplicaStateSnapshot;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// The feeds of a leader, at most one a follower.
+///
+/// **Threading:** the partition's turn.
+final class FollowerPushStreams {
+
+    private final PartitionLog log;
+    private final PartitionContext context;
+    private final Consumer<PartitionTask> mailbox;
+    private final TreeMap<Integer, FollowerPushStream> streams = new TreeMap<>();
+
+    FollowerPushStreams(
+            PartitionLog log, PartitionContext context, Consumer<PartitionTask> mailbox) {
+        this.log = log;
+        this.context = context;
+        this.mailbox = mailbox;
+    }
+
+    /// Begins a feed, in place of any earlier one of that follower.
+    void start(ReplicaEffect.StartPush target, int leaderEpoch) {
+        stop(target.follower());
+        streams.put(
+                target.follower(),
+                new FollowerPushStream(log, context, target, leaderEpoch, mailbox));
+    }
+
+    void advance(int follower, long ackedEnd) {
+        var stream = streams.get(follower);
+        if (stream != null) {
+            stream.advance(ackedEnd);
+        }
+    }
+
+    void forcePush(int follower) {
+        var stream = streams.get(follower);
+        if (stream != null) {
+            stream.forcePush();
+        }
+    }
+
+    /// A push to everybody is due, empty if need be.
+    void forcePushAll() {
+        streams.values().forEach(FollowerPushStream::forcePush);
+    }
+
+    void stop(int follower) {
+        var stream = streams.remove(follower);
+        if (stream != null) {
+            stream.stop();
+        }
+    }
+
+    void stopAll() {
+        streams.values().forEach(FollowerPushStream::stop);
+        streams.clear();
+    }
+
+    /// Takes a feed out that cannot go on.
+    ///
+    /// @return whether it was still the follower's
+    boolean remove(FollowerPushStream stream) {
+        return streams.remove(stream.target().follower(), stream);
+    }
+
+    /// Pushes what can go now.
+    ///
+    /// @param justAppended what this turn has appended, if it is at hand
+    void pump(ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
+        if (!streams.isEmpty()) {
+            streams.values().forEach(stream -> stream.pump(view, justAppended));
+        }
+    }
+
+    boolean isEmpty() {
+        return streams.isEmpty();
+    }
+
+    boolean isAwaitingRetry() {
+        return !streams.isEmpty()
+                && streams.values().stream().anyMatch(FollowerPushStream::isAwaitingRetry);
+    }
+
+    void tick() {
+        streams.values().forEach(FollowerPushStream::tick);
+    }
+}

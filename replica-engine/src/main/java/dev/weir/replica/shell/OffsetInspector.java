@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.log.LogException;
+import dev.weir.log.PartitionLog;
+import dev.weir.log.ReadResult;
+import dev.weir.record.CorruptBatchException;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
+import dev.weir.replica.core.OffsetInspection;
+
+/// Looks what a log has at one offset. Shows nothing of a record but its timestamp.
+///
+/// **Threading:** any thread that may wait for the disk.
+final class OffsetInspector {
+
+    private OffsetInspector() {}
+
+    /// @param startOffset first offset that may be read: files may have more
+    static OffsetInspection inspect(PartitionLog log, long startOffset, long offset) {
+        if (offset < startOffset) {
+            return new OffsetInspection.Removed(startOffset);
+        }
+        try {
+            return switch (log.read(offset, 1, log.logEndOffset(), true)) {
+                case ReadResult.OutOfRange(long start, long end) ->
+                        offset < start
+                                ? new OffsetInspection.Removed(start)
+                                : new OffsetInspection.Unwritten(end);
+                case ReadResult.WouldBlock _ ->
+                        throw new IllegalStateException("a read that may block was not done");
+                case ReadResult.Batches(var slice) -> {
+                    try {
+                        yield slice.sizeBytes() == 0
+                                ? absentAt(offset, log.logEndOffset())
+                                : inspectBatch(RecordBatch.at(slice.buffer(), 0), offset);
+                    } finally {
+                        slice.release();
+                    }
+                }
+            };
+        } catch (CorruptBatchException | LogException.CorruptLogException _) {
+            return new OffsetInspection.Corrupt();
+        } catch (LogException _) {
+            return new OffsetInspection.Unreadable();
+        }
+    }
+
+    private static OffsetInspection absentAt(long offset, long logEnd) {
+        return offset < logEnd
+                ? new OffsetInspection.Compacted(logEnd)
+                : new OffsetInspection.Unwritten(logEnd);
+    }
+
+    private static OffsetInspection inspectBatch(RecordBatch batch, long offset) {
+        if (batch.baseOffset() > offset) {
+            return new OffsetInspection.Compacted(batch.baseOffset());
+        }
+        if (batch.isControl()) {
+            return new OffsetInspection.Control(headerOf(batch));
+        }
+        try (var records = RecordReader.open(batch)) {
+            while (records.hasNext()) {
+                var next = records.next();
+                if (next.offset() == offset) {
+                    return new OffsetInspection.Stored(headerOf(batch), next.timestampMs());
+                }
+                if (next.offset() > offset) {
+                    return new OffsetInspection.Compacted(next.offset());
+                }
+            }
+            return new OffsetInspection.Compacted(batch.nextOffset());
+        } catch (RecordFormatException _) {
+            // Its CRC was right when it was read from the disk.
+            return new OffsetInspection.Undecodable(headerOf(batch));
+        }
+    }
+
+    private static OffsetInspection.BatchHeader headerOf(RecordBatch batch) {
+        return new OffsetInspection.BatchHeader(
+                batch.baseOffset(),
+                batch.lastOffset(),
+                batch.recordCount(),
+                batch.sizeBytes(),
+                batch.compression().id(),
+                batch.leaderEpoch(),
+                batch.maxTimestampMs(),
+                batch.producerId(),
+                batch.producerEpoch(),
+                batch.baseSequence(),
+                batch.isTransactional());
+    }
+}

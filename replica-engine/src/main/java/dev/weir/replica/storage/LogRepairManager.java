@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogException;
+import dev.weir.log.PartitionLog;
+import dev.weir.log.salvage.LogRebuilder;
+import dev.weir.log.salvage.OffsetRange;
+import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.log.salvage.SalvageableLog;
+import dev.weir.replica.Partition;
+import dev.weir.replica.PartitionStatus;
+import dev.weir.replica.ReplicaSalvage;
+import dev.weir.replica.shell.LocalPartition;
+import dev.weir.replica.shell.PartitionContext;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+
+/// Repairs the logs of one data directory as a whole, one at a time and on its own thread: it
+/// notices files that were deleted or replaced under an open log, and runs the steps of a salvage.
+///
+/// Thread-safe, except that [#checkFiles] is called by one thread.
+final class LogRepairManager implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LogRepairManager.class);
+
+    /// One check continues with further partitions until it has covered this many segments.
+    private static final int SEGMENTS_PER_CHECK = 10_000;
+
+    private static final int MAX_CACHED_SCANS = 16;
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
+
+    private final LogDirectory directory;
+    private final DirectoryPartitions partitions;
+    private final QuarantineManager quarantine;
+    private final PartitionContext context;
+    private final ExecutorService executor = StorageExecutors.elasticPool("repair", 1);
+    private final Set<LocalPartition> restoring = ConcurrentHashMap.newKeySet();
+
+    /// The last scans, oldest first. Guarded by itself.
+    private final LinkedHashMap<TopicIdPartition, List<SalvageableLog>> scans =
+            new LinkedHashMap<>();
+
+    private int nextToCheck;
+    private volatile boolean isClosed;
+
+    LogRepairManager(
+            LogDirectory directory,
+            DirectoryPartitions partitions,
+            QuarantineManager quarantine,
+            PartitionContext context) {
+        this.quarantine = quarantine;
+        this.directory = directory;
+        this.partitions = partitions;
+        this.context = context;
+    }
+
+    /// Stops the partitions whose files are lost, and starts to restore them. Waits for the disk.
+    void checkFiles() {
+        var all = partitions.openPartitions();
+        for (int i = 0, segments = 0; i < all.size() && segments < SEGMENTS_PER_CHECK; i++) {
+            nextToCheck = (nextToCheck + 1) % all.size();
+            var partition = all.get(nextToCheck);
+            segments += partition.log().segments().size();
+            var lost = partition.log().findLostFile();
+            if (lost.isPresent() && !isClosed && restoring.add(partition)) {
+                var reason = lost.get() + " was deleted, replaced or truncated by another program";
+                LOG.atError()
+                        .addKeyValue("partition", partition.id())
+                        .log("The replica is offline until its log is restored: {}", reason);
+                partition.onDirectoryFailed(reason);
+                executor.execute(() -> restore(partition, reason));
+            }
+        }
+    }
+
+    private void restore(LocalPartition partition, String reason) {
+        try {
+            partitions
+                    .takeOffline(partition, reason, partition.log()::closeForRestore)
+                    .ifPresent(
+                            restore -> {
+                                restore(partition.id(), restore);
+                                partitions.reopenAsFollower(partition.id());
+                            });
+        } catch (RuntimeException e) {
+            LOG.error("Failed to close the log of {}; retrying", partition.id(), e);
+        } finally {
+            restoring.remove(partition);
+        }
+    }
+
+    private static void restore(TopicIdPartition id, Runnable restore) {
+        try {
+            restore.run();
+            LOG.atWarn()
+                    .addKeyValue("partition", id)
+                    .log("Restored the lost files from their open file descriptors");
+        } catch (LogException e) {
+            LOG.atWarn()
+                    .addKeyValue("partition", id)
+                    .log("Failed to restore the lost files locally: {}", e.getMessage());
+        }
+    }
+
+    /// Closes an idle log at shutdown, which is the last chance to restore lost files.
+    static void closeLog(PartitionLog log) {
+        if (log.findLostFile().isPresent()) {
+            restore(log.partition(), log.closeForRestore());
+        }
+        log.close();
+    }
+
+    /// Returns the salvage steps of a partition of this directory.
+    ReplicaSalvage salvage(TopicIdPartition id) {
+        return new ReplicaSalvage() {
+            @Override
+            public CompletableFuture<Scan> scan() {
+                return CompletableFuture.supplyAsync(() -> scanFiles(id), executor);
+            }
+
+            // Runs on the readers: two nodes may be rebuilding from each other.
+            @Override
+            public CompletableFuture<ByteBuffer> read(String name, OffsetRange range) {
+                return CompletableFuture.supplyAsync(
+                        () ->
+                                lastScan(id).stream()
+                                        .filter(log -> log.summary().directory().equals(name))
+                                        .findFirst()
+                                        .orElseThrow(
+                                                () ->
+                                                        new IllegalStateException(
+                                                                name + " was not scanned"))
+                                        .read(range),
+                        context.threads().readers());
+            }
+
+            @Override
+            public CompletableFuture<Void> rebuild(
+                    int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
+                LogRebuilder.RemoteReader remote =
+                        source -> {
+                            checkOpen();
+                            return replicas.apply(source.nodeId())
+                                    .read(source.directory(), source.range())
+                                    .join();
+                        };
+                return CompletableFuture.runAsync(
+                        () -> rebuildLog(id, leaderEpoch, plan, remote), executor);
+            }
+        };
+    }
+
+    private ReplicaSalvage.Scan scanFiles(TopicIdPartition id) {
+        var fault = partitions.find(id).flatMap(Partition::fault).orElse(null);
+        var logs = directory.scanIntact(id, partitions.lastHighWatermark(id), this::checkOpen);
+        synchronized (scans) {
+            scans.putLast(id, logs);
+            if (scans.size() > MAX_CACHED_SCANS) {
+                scans.pollFirstEntry();
+            }
+        }
+        return new ReplicaSalvage.Scan(
+                fault == PartitionStatus.Fault.LOST || fault == PartitionStatus.Fault.REFILLING,
+                logs.stream().map(SalvageableLog::summary).toList());
+    }
+
+    private List<SalvageableLog> lastScan(TopicIdPartition id) {
+        synchronized (scans) {
+            var logs = scans.get(id);
+            if (logs == null) {
+                throw new IllegalStateException("the scan of the replica has expired");
+            }
+            return logs;
+        }
+    }
+
+    private void rebuildLog(
+            TopicIdPartition id,
+            int leaderEpoch,
+            SalvagePlan plan,
+            LogRebuilder.RemoteReader remote) {
+        var logs = lastScan(id);
+        var config = partitions.whileLeaderless(id, leaderEpoch, () -> {}).logConfig();
+        if (partitions.find(id).orElse(null) instanceof LocalPartition open) {
+            var _ =
+                    partitions.takeOffline(
+                            open,
+                            "the log is being salvaged",
+                            () -> {
+                                open.log().close();
+                                return true;
+                            });
+        }
+        try {
+            var staged = directory.stage(id, plan, logs, remote, config);
+            try {
+                partitions.whileLeaderless(id, leaderEpoch, () -> install(id, staged));
+            } finally {
+                directory.discard(staged);
+            }
+            LOG.atWarn()
+                    .addKeyValue("partition", id)
+                    .log(
+                            "Salvaged the log; the next offset is {}, and these offsets are lost:"
+                                    + " {}",
+                            plan.endOffset(),
+                            plan.lostRanges());
+        } finally {
+            partitions.reopenAsFollower(id);
+        }
+        var failure = partitions.find(id).flatMap(it -> it.status().offlineReason());
+        if (failure.isPresent()) {
+            throw new IllegalStateException("the rebuilt log cannot be opened: " + failure.get());
+        }
+    }
+
+    private void install(TopicIdPartition id, LogRebuilder staged) {
+        checkOpen();
+        synchronized (scans) {
+            scans.remove(id);
+        }
+        directory.install(id, staged, context.clocks().wallMs().getAsLong());
+        quarantine.onSalvaged(id);
+    }
+
+    private void checkOpen() {
+        if (isClosed) {
+            throw new CancellationException("the node is shutting down");
+        }
+    }
+
+    /// Cancels a salvage and waits for a restore, for up to 10 seconds.
+    @Override
+    public void close() {
+        isClosed = true;
+        executor.shutdown();
+        try {
+            if (!executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                LOG.warn("A repair of a log did not finish within {} s", CLOSE_TIMEOUT_SECONDS);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.mailbox.NamedThreadFactory;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionHandler;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/// The threads of one data directory. None of them is ever interrupted while it may touch a file:
+/// an interrupt closes the channel under everybody else.
+///
+/// @param workers drain partitions; bounded by the number of partitions, each in line once
+/// @param readers cold reads; refuses when [#MAX_COLD_READS] wait
+/// @param flushes as many threads as flushes run at a time, and one more for each turn that may
+///   follow one
+/// @param recovery opens, closes and removes partitions; bounded by their number
+/// @param background prepares space, unmaps and deletes files
+/// @param cleaner compacts logs
+/// @param timer ticks, must not wait for the disk
+/// @param checkpoints writes checkpoints, waits for the disk
+record StorageExecutors(
+        ExecutorService workers,
+        ExecutorService readers,
+        ExecutorService flushes,
+        ExecutorService recovery,
+        ExecutorService background,
+        ExecutorService cleaner,
+        ScheduledExecutorService timer,
+        ScheduledExecutorService checkpoints) {
+
+    /// Cold reads that may wait for a reader thread.
+    static final int MAX_COLD_READS = 1_024;
+
+    private static final long IDLE_SECONDS = 10;
+
+    /// How long what was handed in may take at the end.
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(StorageExecutors.class);
+
+    /// The rest of the node outlives its data directories and may still post to a closed partition.
+    /// The turn runs on a thread of its own, so the sender sees no exception and a request is
+    /// answered with `Closed`.
+    private static final RejectedExecutionHandler RUN_LATE_TURN =
+            (turn, _) -> Thread.ofVirtual().name("weir-late-turn").start(turn);
+
+    /// Disk work must not start once the directory is closed and unlocked. It can only arrive from
+    /// a partition that did not close in time, and then the stop does not count as clean.
+    private static final RejectedExecutionHandler DISCARD = new ThreadPoolExecutor.DiscardPolicy();
+
+    static StorageExecutors start(DataDirectoryConfig config) {
+        return new StorageExecutors(
+                fixed("worker", config.workerThreads(), RUN_LATE_TURN),
+                new ThreadPoolExecutor(
+                        config.readerThreads(),
+                        config.readerThreads(),
+                        0,
+                        TimeUnit.SECONDS,
+                        new ArrayBlockingQueue<>(MAX_COLD_READS),
+                        new NamedThreadFactory("reader")),
+                fixed("flush", config.flushThreads() + config.workerThreads(), DISCARD),
+                elasticPool("recovery", config.recoveryThreads()),
+                Executors.newSingleThreadExecutor(new NamedThreadFactory("space")),
+                elasticPool("cleaner", 1),
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("tick")),
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("checkpoint")));
+    }
+
+    /// The queue is unbounded, so `afterStop` only sees tasks that arrive after [#stop].
+    private static ThreadPoolExecutor fixed(
+            String name, int threads, RejectedExecutionHandler afterStop) {
+        return new ThreadPoolExecutor(
+                threads,
+                threads,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new NamedThreadFactory(name),
+                afterStop);
+    }
+
+    static ExecutorService elasticPool(String name, int threads) {
+        var pool = fixed(name, threads, DISCARD);
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    /// Stops what comes by itself; what was handed in still runs.
+    void stopTimers() {
+        timer.shutdown();
+        awaitTermination("ticks", timer);
+        checkpoints.shutdown();
+        awaitTermination("checkpoints", checkpoints);
+    }
+
+    /// Lets everything handed in finish, and ends the threads.
+    void stop() {
+        for (var pool : List.of(workers, readers, flushes, recovery, cleaner, background)) {
+            pool.shutdown();
+        }
+        awaitTermination("workers", workers);
+        awaitTermination("readers", readers);
+        awaitTermination("flushes", flushes);
+        awaitTermination("recovery", recovery);
+        awaitTermination("cleaner", cleaner);
+        awaitTermination("background", background);
+    }
+
+    /// Threads that do not end in time are left alone: they are daemons, and may touch a file.
+    private static void awaitTermination(String name, ExecutorService pool) {
+        try {
+            if (!pool.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                LOG.warn(
+                        "threads of the data directory did not end in {} s: {}",
+                        SHUTDOWN_TIMEOUT_SECONDS,
+                        name);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import static dev.weir.replica.core.ReplicaHarness.NODE;
+import static dev.weir.replica.core.ReplicaHarness.OTHER;
+import static dev.weir.replica.core.ReplicaHarness.config;
+import static dev.weir.replica.core.ReplicaHarness.directory;
+import static dev.weir.replica.core.ReplicaHarness.incarnation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.DeletionBoundary;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.epoch.LeaderEpochHistory.Entry;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// A follower whose leader lacks what it knows to be committed.
+class CommittedTruncationTest {
+
+    /// Nine records, the first six committed; epoch 2 wrote 0 to 2, epoch 3 the rest.
+    private final ReplicaHarness follower =
+            new ReplicaHarness(new RecoveredLogState(0, 9, 9, 3, 6), ReplicaLimits.DEFAULT);
+
+    CommittedTruncationTest() {
+        follower.log.epochs = new LeaderEpochHistory(List.of(new Entry(2, 0), new Entry(3, 2)));
+    }
+
+    /// @param uncleanEpoch the last leader epoch that may have begun without committed records
+    private ReplicationSessionId follow(int leaderEpoch, int uncleanEpoch) {
+        var members = List.of(OTHER, NODE);
+        follower.image(
+                new PartitionAssignment(
+                        OTHER,
+                        leaderEpoch,
+                        leaderEpoch,
+                        Stream.of(OTHER, NODE)
+                                .map(
+                                        n ->
+                                                new AssignedReplica(
+                                                        n, incarnation(n), directory(n), true))
+                                .toList(),
+                        members,
+                        List.of(),
+                        false,
+                        uncleanEpoch,
+                        DeletionBoundary.NONE),
+                config(Durability.FSYNC, 1));
+        return follower.sent(ReplicaMessage.OpenSession.class).getLast().session();
+    }
+
+    private void diverged(int uncleanEpoch, long end) {
+        var session = follow(5, uncleanEpoch);
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, end));
+    }
+
+    private void truncateTo(long end) {
+        assertThat(follower.take(ReplicaEffect.TruncateTo.class))
+                .containsExactly(new ReplicaEffect.TruncateTo(end));
+        follower.endOffset = end;
+        follower.step(new ReplicaEvent.Truncated(end));
+    }
+
+    private static ReplicaMessage.Reset reset(ReplicationSessionId session, long logStart) {
+        return new ReplicaMessage.Reset(
+                session, 5, logStart, ByteBuffer.allocate(4), ByteBuffer.allocate(1));
+    }
+
+    private void assertKeepsLog(long leaderEnd) {
+        assertThat(follower.take(ReplicaEffect.ReportIncompleteLeader.class))
+                .containsExactly(new ReplicaEffect.ReportIncompleteLeader(OTHER, 5, leaderEnd, 6));
+        assertThat(follower.take(ReplicaEffect.TruncateTo.class)).isEmpty();
+        assertThat(follower.take(ReplicaEffect.ResetTo.class)).isEmpty();
+        assertThat(follower.replica.view().isAheadOfLeader()).isTrue();
+        assertThat(follower.replica.view().logEndOffset()).isEqualTo(9);
+    }
+
+    @Test
+    void keepsCommittedRecordsThatLeaderLacks() {
+        diverged(0, 4);
+        assertKeepsLog(4);
+    }
+
+    @Test
+    void rejectsResetBelowHighWatermark() {
+        follower.receive(OTHER, reset(follow(5, 0), 4));
+        assertKeepsLog(4);
+    }
+
+    @Test
+    void earlierUncleanElectionDoesNotPermitTruncation() {
+        diverged(3, 4);
+        assertKeepsLog(4);
+    }
+
+    @Test
+    void retriesWithBackoffAndReportsEachTime() {
+        diverged(0, 4);
+        assertKeepsLog(4);
+        for (var pauseMs : List.of(500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000)) {
+            follower.tick(pauseMs - 1);
+            assertThat(follower.sent(ReplicaMessage.OpenSession.class)).isEmpty();
+            follower.tick(1);
+            var again = follower.sent(ReplicaMessage.OpenSession.class).getLast();
+            assertThat(again.highWatermark()).isEqualTo(6);
+            follower.receive(OTHER, new ReplicaMessage.Diverged(again.session(), 5, 3, 4));
+            assertKeepsLog(4);
+        }
+    }
+
+    @Test
+    void followsNextLeaderThatHasTheRecords() {
+        diverged(0, 4);
+
+        var session = follow(6, 0);
+        follower.receive(OTHER, new ReplicaMessage.Push(session, 6, 9, PushedBatches.NONE, 9, 0));
+
+        assertThat(follower.replica.view().isAheadOfLeader()).isFalse();
+        assertThat(follower.sent(ReplicaMessage.Ack.class)).hasSize(1);
+    }
+
+    @Test
+    void truncatesAndReportsAfterUncleanElection() {
+        diverged(4, 4);
+        truncateTo(4);
+
+        assertThat(follower.take(ReplicaEffect.ReportCommittedTruncation.class))
+                .containsExactly(new ReplicaEffect.ReportCommittedTruncation(6, 4));
+        assertThat(follower.take(ReplicaEffect.ReportIncompleteLeader.class)).isEmpty();
+        assertThat(follower.highWatermark()).isEqualTo(4);
+    }
+
+    @Test
+    void truncatesUncommittedRecordsWithoutReport() {
+        diverged(0, 6);
+        truncateTo(6);
+
+        assertThat(follower.take(ReplicaEffect.ReportCommittedTruncation.class)).isEmpty();
+    }
+
+    @Test
+    void resetsWhenLeaderDeletedCommittedRecords() {
+        var reset = reset(follow(5, 0), 12);
+        follower.receive(OTHER, reset);
+
+        assertThat(follower.take(ReplicaEffect.ResetTo.class))
+                .containsExactly(new ReplicaEffect.ResetTo(reset));
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import static dev.weir.replica.core.CommittedPartitionState.deletedEndOffset;
+import static dev.weir.replica.core.ReplicaHarness.NODE;
+import static dev.weir.replica.core.ReplicaHarness.OTHER;
+import static dev.weir.replica.core.ReplicaHarness.alone;
+import static dev.weir.replica.core.ReplicaHarness.assignment;
+import static dev.weir.replica.core.ReplicaHarness.leading;
+import static dev.weir.replica.core.ReplicaHarness.plain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.DeletionBoundary;
+import dev.weir.log.epoch.LeaderEpochHistory;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.OptionalInt;
+
+/// What somebody had deleted is not shown, whatever the log has.
+class DeletedRecordsVisibilityTest {
+
+    private static final List<Integer> BOTH = List.of(NODE, OTHER);
+    private static final LeaderEpochHistory EPOCHS =
+            LeaderEpochHistory.empty().assign(1, 0).assign(3, 40).assign(5, 60);
+
+    private static void delete(
+            ReplicaHarness replica, PartitionAssignment assignment, DeletionBoundary deletion) {
+        replica.image(
+                new PartitionAssignment(
+                        assignment.leaderId(),
+                        assignment.leaderEpoch(),
+                        assignment.partitionEpoch(),
+                        assignment.replicas(),
+                        assignment.isr(),
+                        assignment.elr(),
+                        assignment.fsyncUnconfirmed(),
+                        deletion),
+                PartitionConfig.DEFAULT);
+    }
+
+    private static FetchDecision fetch(ReplicaHarness replica, long offset) {
+        return replica.replica.view().checkFetch(offset, OptionalInt.empty(), 0);
+    }
+
+    @Test
+    void readsStartAtDeletionEndOffset() {
+        var replica = leading();
+        replica.produce("a", plain(10), Acks.ALL);
+        replica.flush();
+
+        delete(replica, alone(1), new DeletionBoundary(7, 1));
+
+        assertThat(replica.replica.view().startOffset(0)).isEqualTo(7);
+        assertThat(replica.replica.view().startOffset(8)).as("retention goes on").isEqualTo(8);
+        assertThat(fetch(replica, 6)).isEqualTo(new FetchDecision.OutOfRange());
+        assertThat(fetch(replica, 7)).isEqualTo(new FetchDecision.Read(10));
+    }
+
+    @Test
+    void newLeaderRaisesHighWatermarkToDeletionEnd() {
+        // given: it was told of a high watermark of 2 when it followed
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 10, 10, 1, 2), ReplicaLimits.DEFAULT);
+
+        // when
+        delete(replica, assignment(NODE, 2, 2, BOTH, BOTH), new DeletionBoundary(7, 1));
+
+        // then
+        assertThat(replica.highWatermark()).isEqualTo(7);
+        assertThat(fetch(replica, 7)).isEqualTo(new FetchDecision.Wait());
+    }
+
+    @Test
+    void keepsRecordsOfLaterEpochBelowDeletionEnd() {
+        // given: an unclean election chose a log that ends below the deletion
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 4, 4, 1, 0), ReplicaLimits.DEFAULT);
+        delete(replica, alone(2), new DeletionBoundary(7, 1));
+        assertThat(replica.replica.view().startOffset(0)).isEqualTo(4);
+
+        // when
+        replica.produce("new", plain(5), Acks.ALL);
+        replica.flush();
+        delete(replica, alone(2), new DeletionBoundary(7, 1));
+
+        // then
+        assertThat(replica.receipt("new").baseOffset()).isEqualTo(4);
+        assertThat(replica.replica.view().startOffset(0)).isEqualTo(4);
+        assertThat(fetch(replica, 4)).isEqualTo(new FetchDecision.Read(9));
+    }
+
+    @Test
+    void deletionEndsAtStartOfFirstLaterEpoch() {
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 5), EPOCHS, 90)).isEqualTo(50);
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 4), EPOCHS, 90)).isEqualTo(50);
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 2), EPOCHS, 90)).isEqualTo(40);
+        assertThat(deletedEndOffset(new DeletionBoundary(99, 2), EPOCHS, 90)).isEqualTo(40);
+        assertThat(deletedEndOffset(new DeletionBoundary(99, 5), EPOCHS, 90)).isEqualTo(90);
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 0), EPOCHS, 90)).isZero();
+        assertThat(deletedEndOffset(DeletionBoundary.NONE, EPOCHS, 90)).isZero();
+    }
+}

@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.common.DeletionBoundary;
+import dev.weir.common.IsrMember;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogConfig;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.replica.Clocks;
+import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.ReplicaControllerChannel;
+import dev.weir.replica.ReplicaLinks;
+import dev.weir.replica.core.AlterIsrOutcome;
+import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.PartitionConfig;
+import dev.weir.replica.core.PushedBatches;
+import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationLane;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/// Replicas of one partition on several nodes, everything on the test's thread: links carry what
+/// they are told to carry, and a controller that accepts every in-sync set.
+public final class InMemoryReplicaCluster {
+
+    private static final int MAX_STEPS = 100_000;
+
+    public final TreeMap<Integer, InMemoryReplicaNode> nodes = new TreeMap<>();
+
+    /// What was delivered, in order.
+    public final List<ReplicaMessage> delivered = new ArrayList<>();
+
+    /// Bytes that a link was given and has not given back.
+    public int bytesHeld;
+
+    // Of pushes that are no slices of a mapping.
+    final List<byte[]> pushedArrays = new ArrayList<>();
+
+    int peakBytesHeld;
+
+    /// Pushes that were received and not given back.
+    int pushesHeld;
+
+    /// What nodes that are started from now on take from clients.
+    int maxBatchBytes = PartitionContext.MAX_BATCH_BYTES;
+
+    int minInsync = 2;
+    LogConfig logConfig = InMemoryReplicaNode.LOG_CONFIG;
+    Durability durability = Durability.FSYNC;
+    public int leaderId;
+    int leaderEpoch;
+    public int partitionEpoch;
+    DeletionBoundary deletion = DeletionBoundary.NONE;
+    public List<Integer> isr = new ArrayList<>();
+
+    private final TreeMap<Integer, Integer> incarnationCounts = new TreeMap<>();
+    private final TreeMap<String, Link> links = new TreeMap<>();
+    private final ArrayDeque<Runnable> controller = new ArrayDeque<>();
+    private final List<Runnable> waiting = new ArrayList<>();
+    private long nowNs = 1_000_000_000L;
+
+    private record InFlightMessage(
+            int from, int to, ReplicationLane lane, ReplicaMessage message) {}
+
+    /// One direction of one lane between two nodes.
+    private static final class Link {
+        final ArrayDeque<InFlightMessage> queue = new ArrayDeque<>();
+        boolean held;
+        boolean partitioned;
+        boolean writable = true;
+    }
+
+    public InMemoryReplicaCluster(int nodeCount) {
+        for (var id = 1; id <= nodeCount; id++) {
+            start(id, new SimulatedDisk());
+        }
+    }
+
+    /// Starts a node, another process of it if there was one.
+    public InMemoryReplicaNode start(int id, SimulatedDisk disk) {
+        var incarnationNumber = incarnationCounts.merge(id, 1, Integer::sum);
+        var node =
+                new InMemoryReplicaNode(
+                        id,
+                        incarnationNumber,
+                        disk,
+                        new Clocks(() -> nowNs, () -> TestBatches.WALL_MS),
+                        new PartitionPorts(new InMemoryLinks(id), new FakeController(id)),
+                        maxBatchBytes);
+        nodes.put(id, node);
+        return node;
+    }
+
+    public InMemoryReplicaNode node(int id) {
+        return nodes.get(id);
+    }
+
+    public InMemoryReplicaNode leader() {
+        return node(leaderId);
+    }
+
+    /// A new leader in a new epoch.
+    public void elect(int id, Integer... inSync) {
+        leaderId = id;
+        leaderEpoch++;
+        partitionEpoch++;
+        isr = new ArrayList<>(List.of(inSync));
+        publish();
+    }
+
+    /// Shows the present state to all nodes that run.
+    public void publish() {
+        var replicas = nodes.values().stream().map(InMemoryReplicaNode::assigned).toList();
+        var assignment =
+                new PartitionAssignment(
+                        leaderId,
+                        leaderEpoch,
+                        partitionEpoch,
+                        replicas,
+                        isr,
+                        List.of(),
+                        false,
+                        deletion);
+        var config =
+                new PartitionConfig(
+                        durability, minInsync, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS);
+        nodes.values().forEach(node -> node.partition.applyImage(assignment, config, logConfig));
+    }
+
+    // ---- links
+
+    private Link link(int from, int to, ReplicationLane lane) {
+        return links.computeIfAbsent(from + ">" + to + " " + lane, _ -> new Link());
+    }
+
+    /// Lets messages wait, or go on.
+    public void hold(int from, int to, ReplicationLane lane, boolean held) {
+        link(from, to, lane).held = held;
+    }
+
+    /// Delivers what waits on a held link, and nothing else runs.
+    void deliverHeld(int from, int to, ReplicationLane lane) {
+        var link = link(from, to, lane);
+        while (!link.queue.isEmpty()) {
+            deliver(link.queue.remove(), false);
+        }
+    }
+
+    /// Loses everything between two nodes, both ways, or nothing any more.
+    public void partition(int one, int other, boolean partitioned) {
+        for (var lane : ReplicationLane.values()) {
+            link(one, other, lane).partitioned = partitioned;
+            link(other, one, lane).partitioned = partitioned;
+            if (partitioned) {
+                node(one).partition.onLinkBroken(other, lane);
+                node(other).partition.onLinkBroken(one, lane);
+            }
+        }
+    }
+
+    /// Holds nothing, loses nothing any more.
+    public void heal() {
+        for (var one : nodes.keySet()) {
+            for (var other : nodes.keySet()) {
+                for (var lane : ReplicationLane.values()) {
+                    link(one, other, lane).held = false;
+                    link(one, other, lane).partitioned = false;
+                    setWritable(one, other, lane, true);
+                }
+            }
+        }
+    }
+
+    public void setWritable(int from, int to, ReplicationLane lane, boolean writable) {
+        link(from, to, lane).writable = writable;
+        if (writable) {
+            var resumed = List.copyOf(waiting);
+            waiting.clear();
+            resumed.forEach(Runnable::run);
+        }
+    }
+
+    private final class InMemoryLinks implements ReplicaLinks {
+
+        private final int from;
+
+        InMemoryLinks(int from) {
+            this.from = from;
+        }
+
+        @Override
+        public void send(
+                int toNode, ReplicationLane lane, TopicIdPartition id, ReplicaMessage message) {
+            link(from, toNode, lane).queue.add(new InFlightMessage(from, toNode, lane, message));
+            if (message instanceof ReplicaMessage.Push push) {
+                bytesHeld += push.batches().sizeBytes();
+                peakBytesHeld = Math.max(peakBytesHeld, bytesHeld);
+            }
+        }
+
+        @Override
+        public boolean isWritable(int toNode, ReplicationLane lane, Runnable resume) {
+            var link = link(from, toNode, lane);
+            if (!link.writable) {
+                waiting.add(resume);
+            }
+            return link.writable;
+        }
+    }
+
+    /// As the wire does: the receiver gets a copy, the sender's bytes are given back.
+    private void deliver(InFlightMessage inFlight, boolean lost) {
+        var message = inFlight.message();
+        if (message instanceof ReplicaMessage.Push push) {
+            var sent = push.batches().buffer();
+            if (sent.hasArray() && sent.hasRemaining()) {
+                pushedArrays.add(sent.array());
+            }
+            var copy = ByteBuffer.allocate(push.batches().sizeBytes());
+            copy.put(sent).flip();
+            bytesHeld -= push.batches().sizeBytes();
+            push.batches().release();
+            message =
+                    new ReplicaMessage.Push(
+                            push.session(),
+                            push.leaderEpoch(),
+                            push.baseOffset(),
+                            new CopiedBatches(copy),
+                            push.highWatermark(),
+                            push.logStart());
+        }
+        var to = nodes.get(inFlight.to());
+        if (!lost && to != null) {
+            delivered.add(message);
+            to.partition.receive(inFlight.from(), inFlight.lane(), message);
+        }
+    }
+
+    /// Fails when it is released twice.
+    private final class CopiedBatches implements PushedBatches {
+
+        private final ByteBuffer bytes;
+        private boolean released;
+
+        CopiedBatches(ByteBuffer bytes) {
+            this.bytes = bytes;
+            pushesHeld++;
+        }
+
+        @Override
+        public ByteBuffer buffer() {
+            if (released) {
+                throw new AssertionError("bytes used after their release");
+            }
+            return bytes;
+        }
+
+        @Override
+        public int sizeBytes() {
+            return bytes.remaining();
+        }
+
+        @Override
+        public void release() {
+            if (released) {
+                throw new AssertionError("bytes released twice");
+            }
+            released = true;
+            pushesHeld--;
+        }
+    }
+
+    // ---- controller
+
+    private final class FakeController implements ReplicaControllerChannel {
+
+        private final int from;
+
+        FakeController(int from) {
+            this.from = from;
+        }
+
+        @Override
+        public void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal) {
+            var proposer = node(from).partition;
+            controller.add(() -> decide(proposal, proposer));
+        }
+
+        private void decide(ReplicaEffect.ProposeIsr proposal, LocalPartition proposer) {
+            var hasStaleIncarnation =
+                    proposal.isr().stream()
+                            .anyMatch(m -> !m.incarnation().equals(node(m.nodeId()).incarnation));
+            if (hasStaleIncarnation
+                    || proposal.leaderEpoch() != leaderEpoch
+                    || proposal.partitionEpoch() != partitionEpoch) {
+                proposer.onIsrResponse(
+                        proposal.proposalNumber(),
+                        new AlterIsrOutcome.Rejected(
+                                hasStaleIncarnation, proposal.partitionEpoch()));
+                return;
+            }
+            partitionEpoch++;
+            isr = new ArrayList<>(proposal.isr().stream().map(IsrMember::nodeId).toList());
+            proposer.onIsrResponse(
+                    proposal.proposalNumber(),
+                    new AlterIsrOutcome.Accepted(leaderEpoch, partitionEpoch, isr, List.of()));
+            publish();
+        }
+
+        @Override
+        public void confirmFsync(
+                TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation) {}
+
+        @Override
+        public void reportIncompleteLeader(
+                TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader report) {
+            throw new IllegalStateException("a leader lacks what was committed: " + report);
+        }
+    }
+
+    // ---- running
+
+    /// Runs everything until nothing is left but what is held.
+    void settle() {
+        for (var steps = 0; runOne(); steps++) {
+            if (steps > MAX_STEPS) {
+                throw new AssertionError("does not settle");
+            }
+        }
+    }
+
+    /// Runs some of what is there, or all of it if that is less.
+    public void runSome(int steps) {
+        for (var i = 0; i < steps && runOne(); i++) {}
+    }
+
+    private boolean runOne() {
+        for (var node : nodes.values()) {
+            if (node.runOne()) {
+                return true;
+            }
+        }
+        if (!controller.isEmpty()) {
+            controller.remove().run();
+            return true;
+        }
+        for (var link : List.copyOf(links.values())) {
+            if (!link.held && !link.queue.isEmpty()) {
+                deliver(link.queue.remove(), link.partitioned);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Lets one tick of time pass, and runs nothing.
+    public void tick() {
+        nowNs += 50_000_000L;
+        nodes.values().forEach(node -> node.partition.tick());
+    }
+
+    /// Lets time pass, in ticks of 50 ms.
+    public void advanceTime(long ms) {
+        for (var passed = 0L; passed < ms; passed += 50) {
+            tick();
+            settle();
+        }
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.log.LogConfig;
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogException;
+import dev.weir.log.PartitionLog;
+import dev.weir.log.ReadResult;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.replica.Clocks;
+import dev.weir.replica.CompactionScheduler;
+import dev.weir.replica.FlushScheduler;
+import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.AssignedReplica;
+import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ReplicaIdentity;
+import dev.weir.replica.core.ReplicaLimits;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/// One node of a [InMemoryReplicaCluster]: a real partition over the real log on a simulated disk.
+/// Nothing of it runs by itself.
+public final class InMemoryReplicaNode {
+
+    static final LogConfig LOG_CONFIG = new LogConfig(1 << 20, 1_000_000_000L, 4 << 10);
+
+    public final int id;
+    final UUID directoryId;
+    public final SimulatedDisk disk;
+    final LogDirectory directory;
+    final UUID incarnation;
+    public final PartitionLog log;
+    public final LocalPartition partition;
+    final ArrayDeque<Runnable> workers = new ArrayDeque<>();
+    final ArrayDeque<Runnable> flushes = new ArrayDeque<>();
+    final ArrayDeque<Runnable> syncs = new ArrayDeque<>();
+    final ArrayDeque<Runnable> readers = new ArrayDeque<>();
+    public final List<LogException> failures = new ArrayList<>();
+    public final Map<String, ProduceOutcome> outcomes = new LinkedHashMap<>();
+
+    /// Flushes wait until this is taken back.
+    public boolean flushesHeld;
+
+    /// Truncations and resets wait.
+    boolean syncsHeld;
+
+    /// Cold reads wait.
+    boolean readersHeld;
+
+    final FlushScheduler flushScheduler = new FlushScheduler(flushes::add, 1);
+
+    private static long nonces;
+
+    InMemoryReplicaNode(
+            int id,
+            int incarnationNumber,
+            SimulatedDisk disk,
+            Clocks clocks,
+            PartitionPorts ports,
+            int maxBatchBytes) {
+        this.id = id;
+        this.disk = disk;
+        this.directoryId = new UUID(5, id);
+        this.incarnation = new UUID(id, incarnationNumber);
+        if (!disk.exists(PartitionFixture.DIRECTORY)) {
+            disk.createDirectories(PartitionFixture.DIRECTORY);
+            disk.syncDirectory(Path.of("/"));
+            new LogDirectoryIdentity(new UUID(3, 4), id, directoryId)
+                    .writeTo(disk, PartitionFixture.DIRECTORY);
+        }
+        directory =
+                LogDirectory.open(
+                        disk,
+                        PartitionFixture.DIRECTORY,
+                        PartitionFixture.SMALL,
+                        Runnable::run,
+                        () -> ++nonces);
+        log = PartitionLog.open(directory, PartitionFixture.ID, LOG_CONFIG, TestBatches.WALL_MS);
+        var context =
+                new PartitionContext(
+                        new ReplicaIdentity(id, incarnation, directoryId),
+                        new PartitionExecutors(
+                                workers::add,
+                                readers::add,
+                                syncs::add,
+                                new CompactionScheduler(syncs::add)),
+                        flushScheduler,
+                        ports,
+                        failures::add,
+                        () -> {},
+                        clocks,
+                        ReplicaLimits.DEFAULT,
+                        PartitionContext.MAILBOX_CAPACITY,
+                        maxBatchBytes);
+        partition = new LocalPartition(log, 0, context);
+    }
+
+    AssignedReplica assigned() {
+        return new AssignedReplica(id, incarnation, directoryId, true);
+    }
+
+    /// @return whether anything ran
+    boolean runOne() {
+        return runOne(workers, false)
+                || runOne(syncs, syncsHeld)
+                || runOne(readers, readersHeld)
+                || runOne(flushes, flushesHeld);
+    }
+
+    private static boolean runOne(ArrayDeque<Runnable> queue, boolean held) {
+        if (held || queue.isEmpty()) {
+            return false;
+        }
+        queue.remove().run();
+        return true;
+    }
+
+    public void produce(String name, ByteBuffer batch, Acks acks) {
+        partition.produce(TestBatches.command(batch, acks), outcome -> outcomes.put(name, outcome));
+    }
+
+    /// All records of the log, committed or not.
+    public List<String> records() {
+        var values = new ArrayList<String>();
+        var next = log.logStartOffset();
+        while (next < log.logEndOffset()) {
+            var read = (ReadResult.Batches) log.read(next, 1 << 20, log.logEndOffset(), true);
+            values.addAll(TestBatches.values(read.slice().buffer()));
+            next = read.slice().nextOffset();
+            read.slice().release();
+        }
+        return values;
+    }
+}

@@ -1,0 +1,471 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.DeletionBoundary;
+import dev.weir.log.LogConfig;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationLane;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Real partitions of several nodes over real logs.
+class PartitionReplicationTest {
+
+    private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
+
+    private static void assertAccepted(InMemoryReplicaNode leader, String name) {
+        assertThat(leader.outcomes.get(name)).as(name).isInstanceOf(ProduceOutcome.Accepted.class);
+    }
+
+    @AfterEach
+    void assertAllBytesReleased() {
+        cluster.heal();
+        cluster.advanceTime(2_000);
+        assertThat(cluster.bytesHeld).isZero();
+        assertThat(cluster.pushesHeld).isZero();
+    }
+
+    private void leadAndSettle() {
+        cluster.elect(1, 1, 2, 3);
+        cluster.settle();
+    }
+
+    @Test
+    void acksAllWaitsForFlushOnAllIsrMembers() {
+        leadAndSettle();
+        cluster.node(3).flushesHeld = true;
+
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.settle();
+
+        assertThat(cluster.node(3).records()).containsExactly("one");
+        assertThat(cluster.leader().outcomes).isEmpty();
+        cluster.node(3).flushesHeld = false;
+        cluster.settle();
+        assertAccepted(cluster.leader(), "a");
+        assertThat(cluster.node(2).records()).containsExactly("one");
+    }
+
+    @Test
+    void replicatedTopicDoesNotWaitForFlush() {
+        cluster.durability = Durability.REPLICATED;
+        leadAndSettle();
+        cluster.nodes.values().forEach(node -> node.flushesHeld = true);
+
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.settle();
+
+        assertAccepted(cluster.leader(), "a");
+    }
+
+    @Test
+    void followersLearnHighWatermark() {
+        leadAndSettle();
+        cluster.leader().produce("a", TestBatches.of("one", "two"), Acks.ALL);
+        cluster.settle();
+
+        cluster.advanceTime(500);
+
+        for (var node : cluster.nodes.values()) {
+            assertThat(node.partition.status().highWatermark()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void anIdlePartitionSendsNothing() {
+        leadAndSettle();
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.settle();
+        cluster.advanceTime(1_000);
+        cluster.delivered.clear();
+
+        cluster.advanceTime(20_000);
+
+        assertThat(cluster.delivered).isEmpty();
+        assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
+    }
+
+    @Test
+    void divergedFollowerTruncatesAndCatchesUp() {
+        leadAndSettle();
+        cluster.leader().produce("a", TestBatches.of("committed"), Acks.ALL);
+        cluster.settle();
+        cluster.partition(1, 2, true);
+        cluster.partition(1, 3, true);
+        cluster.leader().produce("lost", TestBatches.of("never committed"), Acks.ALL);
+        cluster.settle();
+        assertThat(cluster.node(1).records()).containsExactly("committed", "never committed");
+
+        cluster.elect(2, 2, 3);
+        cluster.settle();
+        cluster.leader().produce("b", TestBatches.of("other"), Acks.ALL);
+        cluster.settle();
+        assertAccepted(cluster.leader(), "b");
+        cluster.partition(1, 2, false);
+        cluster.partition(1, 3, false);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.node(1).records()).containsExactly("committed", "other");
+        assertThat(cluster.node(1).outcomes.get("lost"))
+                .isInstanceOf(ProduceOutcome.Rejected.class);
+        assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
+        assertThat(cluster.delivered).anyMatch(ReplicaMessage.Diverged.class::isInstance);
+    }
+
+    @Test
+    void retriesTruncationAfterFullDisk() {
+        leadAndSettle();
+        cluster.partition(1, 2, true);
+        cluster.partition(1, 3, true);
+        cluster.leader().produce("lost", TestBatches.of("never committed"), Acks.ALL);
+        cluster.settle();
+        cluster.elect(2, 2, 3);
+        cluster.leader().produce("b", TestBatches.of("other"), Acks.ALL);
+        cluster.settle();
+        cluster.node(1).disk.limitTo(0);
+        cluster.partition(1, 2, false);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.node(1).partition.status().logEndOffset()).isEqualTo(1);
+
+        cluster.node(1).disk.limitTo(Long.MAX_VALUE);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.node(1).records()).containsExactly("other");
+        assertThat(cluster.node(1).failures).isEmpty();
+    }
+
+    @Test
+    void followerBelowLogStartResetsToLeaderLogStart() {
+        var disk = new SimulatedDisk();
+        var first = cluster.start(1, disk);
+        var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 100);
+        first.log.resetTo(100, new LeaderEpochHistory(List.of()), states);
+        first.log.close();
+        first.directory.close();
+        cluster.start(1, disk);
+
+        leadAndSettle();
+        cluster.leader().produce("a", TestBatches.of("at a hundred"), Acks.ALL);
+        cluster.settle();
+        cluster.advanceTime(1_000);
+
+        assertAccepted(cluster.leader(), "a");
+        for (var node : cluster.nodes.values()) {
+            assertThat(node.log.logStartOffset()).isEqualTo(100);
+            assertThat(node.records()).containsExactly("at a hundred");
+        }
+        assertThat(cluster.delivered).anyMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    private void clean() {
+        cluster.nodes.values().forEach(node -> node.partition.clean());
+        cluster.settle();
+    }
+
+    private void setRetentionBytes(long bytes) {
+        cluster.logConfig =
+                new LogConfig(
+                        1 << 10,
+                        1L << 40,
+                        100,
+                        true,
+                        new RetentionPolicy(-1, bytes),
+                        CompactionConfig.OFF);
+        cluster.publish();
+        cluster.settle();
+    }
+
+    @Test
+    void retentionDeletesSegmentsOnAllReplicas() {
+        leadAndSettle();
+        setRetentionBytes(1 << 10);
+        for (var i = 0; i < 20; i++) {
+            cluster.leader().produce("x" + i, TestBatches.ofBytes(400), Acks.ALL);
+            cluster.settle();
+        }
+        cluster.advanceTime(1_000);
+
+        clean();
+        cluster.advanceTime(100);
+        clean();
+
+        var start = cluster.leader().log.logStartOffset();
+        assertThat(start).isBetween(10L, 19L);
+        for (var node : cluster.nodes.values()) {
+            assertThat(node.log.logStartOffset()).isEqualTo(start);
+            assertThat(node.log.segments().getFirst().baseOffset()).isEqualTo(start);
+            assertThat(node.log.sizeBytes()).isLessThan(3 << 10);
+        }
+        setRetentionBytes(0);
+        clean();
+        clean();
+        for (var node : cluster.nodes.values()) {
+            assertThat(node.log.segments()).isEmpty();
+        }
+        cluster.leader().produce("again", TestBatches.of("again"), Acks.ALL);
+        cluster.settle();
+        assertAccepted(cluster.leader(), "again");
+        assertThat(cluster.node(3).records()).containsExactly("again");
+    }
+
+    @Test
+    void deleteRecordsRemovesSegmentsOnAllReplicasAndHidesRest() {
+        leadAndSettle();
+        setRetentionBytes(-1);
+        for (var i = 0; i < 20; i++) {
+            cluster.leader().produce("x" + i, TestBatches.ofBytes(400), Acks.ALL);
+            cluster.settle();
+        }
+        cluster.advanceTime(1_000);
+        var second = cluster.leader().log.segments().get(1).baseOffset();
+        var third = cluster.leader().log.segments().get(2).baseOffset();
+
+        cluster.deletion = new DeletionBoundary(third - 1, cluster.leaderEpoch);
+        cluster.publish();
+        clean();
+        cluster.advanceTime(100);
+        clean();
+
+        assertThat(second).isLessThan(third - 1);
+        for (var node : cluster.nodes.values()) {
+            assertThat(node.log.logStartOffset()).isEqualTo(second);
+            assertThat(node.log.segments().getFirst().baseOffset()).isEqualTo(second);
+        }
+        assertThat(cluster.leader().partition.status().logStartOffset()).isEqualTo(third - 1);
+        cluster.elect(2, 1, 2, 3);
+        cluster.settle();
+        assertThat(cluster.node(2).partition.status().logStartOffset()).isEqualTo(third - 1);
+    }
+
+    @Test
+    void retentionKeepsRecordsNotDurableOnAllIsrMembers() {
+        leadAndSettle();
+        setRetentionBytes(0);
+        cluster.node(3).flushesHeld = true;
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.LEADER);
+        cluster.advanceTime(1_000);
+
+        clean();
+
+        assertThat(cluster.leader().log.logStartOffset()).isZero();
+        cluster.node(3).flushesHeld = false;
+        cluster.advanceTime(1_000);
+        clean();
+        assertThat(cluster.leader().log.logStartOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void deletedKeyStaysDeletedAfterReplicaReconnects() {
+        leadAndSettle();
+        enableCompaction();
+        cluster.leader().produce("a", TestBatches.keyed("victim", "alive"), Acks.ALL);
+        fill("before");
+        assertThat(cluster.node(3).records()).contains("alive");
+
+        // When a replica is away while the key is deleted, and all others forget it
+        cluster.partition(1, 3, true);
+        cluster.partition(2, 3, true);
+        cluster.isr = new ArrayList<>(List.of(1, 2));
+        cluster.partitionEpoch++;
+        cluster.publish();
+        cluster.leader().produce("b", TestBatches.keyed("victim", null), Acks.ALL);
+        for (var i = 0; i < 4; i++) {
+            fill("away" + i);
+            clean();
+        }
+        assertThat(cluster.leader().records()).doesNotContain("alive");
+
+        // Then it hears of the deletion once it is back
+        cluster.partition(1, 3, false);
+        cluster.partition(2, 3, false);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.isr).contains(3);
+        for (var i = 0; i < 4; i++) {
+            fill("back" + i);
+            clean();
+        }
+        assertThat(cluster.node(3).records()).doesNotContain("alive");
+    }
+
+    private void enableCompaction() {
+        cluster.logConfig =
+                new LogConfig(
+                        16 << 10,
+                        1L << 40,
+                        100,
+                        true,
+                        RetentionPolicy.FOREVER,
+                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG));
+        cluster.publish();
+        cluster.settle();
+    }
+
+    /// More than a pass waits for.
+    private void fill(String round) {
+        for (var i = 0; i < 1_000; i++) {
+            cluster.leader()
+                    .produce(round + i, TestBatches.keyed("k" + i % 50, round + i), Acks.ALL);
+            cluster.settle();
+        }
+        cluster.advanceTime(1_000);
+    }
+
+    @Test
+    void followerCatchesUpFromCompactedLog() {
+        leadAndSettle();
+        cluster.partition(1, 3, true);
+        cluster.partition(2, 3, true);
+        cluster.isr = new ArrayList<>(List.of(1, 2));
+        cluster.partitionEpoch++;
+        enableCompaction();
+        for (var i = 0; i < 2_000; i++) {
+            cluster.leader()
+                    .produce("x" + i, TestBatches.keyed("k" + i * i % 97, "v" + i), Acks.ALL);
+            cluster.settle();
+        }
+        cluster.advanceTime(1_000);
+        clean();
+        var compacted = cluster.leader().records();
+        assertThat(compacted).hasSizeLessThan(600).contains("v1999");
+        cluster.delivered.clear();
+
+        cluster.partition(1, 3, false);
+        cluster.partition(2, 3, false);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.node(3).records()).isEqualTo(compacted);
+        assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
+        var sessions =
+                cluster.delivered.stream()
+                        .filter(ReplicaMessage.OpenSession.class::isInstance)
+                        .count();
+        assertThat(sessions).as("sessions until it is in sync").isLessThan(5);
+    }
+
+    @Test
+    void slowLinkHoldsAtMostOneWindow() {
+        cluster.minInsync = 1;
+        leadAndSettle();
+        cluster.hold(2, 1, ReplicationLane.IN_SYNC, true);
+        cluster.hold(1, 3, ReplicationLane.IN_SYNC, true);
+        cluster.hold(1, 2, ReplicationLane.IN_SYNC, true);
+
+        for (var i = 0; i < 100; i++) {
+            cluster.leader().produce("x" + i, TestBatches.ofBytes(100 << 10), Acks.LEADER);
+            cluster.settle();
+        }
+
+        assertThat(cluster.leader().log.sizeBytes())
+                .isGreaterThan(2L * FollowerPushStream.WINDOW_BYTES);
+        assertThat(cluster.peakBytesHeld)
+                .isGreaterThan(FollowerPushStream.WINDOW_BYTES)
+                .isLessThanOrEqualTo(2 * FollowerPushStream.WINDOW_BYTES);
+        cluster.hold(1, 3, ReplicationLane.IN_SYNC, false);
+        cluster.hold(1, 2, ReplicationLane.IN_SYNC, false);
+        cluster.hold(2, 1, ReplicationLane.IN_SYNC, false);
+        cluster.advanceTime(1_000);
+        assertThat(cluster.node(2).log.logEndOffset()).isEqualTo(100);
+        assertThat(cluster.node(3).log.logEndOffset()).isEqualTo(100);
+        assertThat(cluster.bytesHeld).isZero();
+    }
+
+    @Test
+    void sendsNothingOnUnwritableLink() {
+        leadAndSettle();
+        cluster.setWritable(1, 2, ReplicationLane.IN_SYNC, false);
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.settle();
+        assertThat(cluster.node(2).log.logEndOffset()).isZero();
+
+        cluster.setWritable(1, 2, ReplicationLane.IN_SYNC, true);
+        cluster.settle();
+
+        assertAccepted(cluster.leader(), "a");
+    }
+
+    @Test
+    void reconnectedFollowerUsesCatchUpLane() {
+        leadAndSettle();
+        cluster.partition(1, 3, true);
+        cluster.partition(2, 3, true);
+        cluster.isr = new ArrayList<>(List.of(1, 2));
+        cluster.partitionEpoch++;
+        cluster.publish();
+        cluster.settle();
+        for (var i = 0; i < 60; i++) {
+            cluster.leader().produce("x" + i, TestBatches.ofBytes(200 << 10), Acks.ALL);
+            cluster.settle();
+        }
+        assertAccepted(cluster.leader(), "x59");
+        cluster.delivered.clear();
+        cluster.partition(1, 3, false);
+        cluster.partition(2, 3, false);
+
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.node(3).records()).isEqualTo(cluster.leader().records());
+        assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
+        var lanes =
+                cluster.delivered.stream()
+                        .filter(ReplicaMessage.OpenSession.class::isInstance)
+                        .map(open -> ((ReplicaMessage.OpenSession) open).lane())
+                        .toList();
+        assertThat(lanes.getLast()).isEqualTo(ReplicationLane.IN_SYNC);
+        assertThat(lanes).contains(ReplicationLane.CATCHING_UP);
+    }
+
+    @Test
+    void restartedFollowerResumesReplication() {
+        leadAndSettle();
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.settle();
+        var disk = cluster.node(2).disk;
+        cluster.start(2, disk.restarted());
+        cluster.partitionEpoch++;
+        cluster.publish();
+        cluster.settle();
+
+        cluster.leader().produce("b", TestBatches.of("two"), Acks.ALL);
+        cluster.advanceTime(1_000);
+
+        assertAccepted(cluster.leader(), "b");
+        assertThat(cluster.node(2).records()).containsExactly("one", "two");
+    }
+
+    @Test
+    void replicasMatchAfterRepeatedLeaderChanges() {
+        leadAndSettle();
+        for (var round = 0; round < 9; round++) {
+            var leader = round % 3 + 1;
+            cluster.elect(leader, 1, 2, 3);
+            cluster.settle();
+            for (var i = 0; i < 5; i++) {
+                cluster.leader()
+                        .produce(round + "/" + i, TestBatches.of(round + "/" + i), Acks.ALL);
+            }
+            cluster.settle();
+            assertAccepted(cluster.leader(), round + "/4");
+        }
+        var all = IntStream.range(0, 45).mapToObj(i -> i / 5 + "/" + i % 5).toList();
+        for (var node : cluster.nodes.values()) {
+            assertThat(node.records()).isEqualTo(all);
+            assertThat(node.log.epochs()).isEqualTo(cluster.leader().log.epochs());
+        }
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Diverged.class::isInstance);
+    }
+}
