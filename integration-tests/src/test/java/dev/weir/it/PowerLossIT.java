@@ -62,13 +62,11 @@ class PowerLossIT {
         try (var machines = PowerLossEnvironment.create(directory, 3);
                 var cluster = ProcessCluster.start(directory, 3, machines);
                 var client = cluster.connect()) {
-            for (var round = 0; round < POWER_LOSSES; round += POWER_LOSSES_PER_TOPIC) {
+            for (var round = 0; needsMorePowerLosses(round); round += POWER_LOSSES_PER_TOPIC) {
                 var topic = "cut-" + round;
                 cluster.createTopic(client, topic, PARTITIONS);
                 try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
-                    for (var i = round;
-                            i < Math.min(POWER_LOSSES, round + POWER_LOSSES_PER_TOPIC);
-                            i++) {
+                    for (var i = 0; i < POWER_LOSSES_PER_TOPIC; i++) {
                         cutPowerOnce(machines, cluster, load);
                         cluster.awaitInSync(client, topic);
                     }
@@ -79,7 +77,7 @@ class PowerLossIT {
                 System.out.printf(
                         "%d cuts, %d of all nodes at once, %d took written bytes away; all %d"
                                 + " acknowledged records are there%n",
-                        Math.min(POWER_LOSSES, round + POWER_LOSSES_PER_TOPIC),
+                        round + POWER_LOSSES_PER_TOPIC,
                         fullClusterLosses,
                         lossesOfUnflushedData,
                         acknowledged);
@@ -89,6 +87,12 @@ class PowerLossIT {
                 .as("cuts in the midst of writes")
                 .isGreaterThan(POWER_LOSSES / 4);
         assertThat(fullClusterLosses).isPositive();
+    }
+
+    /// Only some power losses interrupt a write, so the test continues until enough of them have.
+    private boolean needsMorePowerLosses(int done) {
+        return done < POWER_LOSSES
+                || (lossesOfUnflushedData <= POWER_LOSSES / 4 && done < 4 * POWER_LOSSES);
     }
 
     private void cutPowerOnce(
