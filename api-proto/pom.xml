@@ -10,10 +10,11 @@
 
   <artifactId>api-proto</artifactId>
 
-  <description>The wire contract: proto files and their generated stubs, no logic.</description>
+  <description>The gRPC API: .proto files and their generated stubs.</description>
 
   <properties>
-    <!-- Programs of others use it: the oldest Java that is still widely run and has what the code needs. -->
+    <!-- Applications depend on this module, so it targets the oldest widely used Java version that has the features it
+         needs. -->
     <maven.compiler.release>21</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
   </properties>
@@ -39,7 +40,8 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <!-- There for programs in other languages; in Java a library has them, and their classes. -->
+          <!-- These files are included for clients in other languages. In Java, a library provides them and their
+               classes. -->
           <excludes>
             <exclude>google/**</exclude>
           </excludes>
@@ -58,7 +60,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Nothing here is ours but the .proto files. -->
+          <!-- All Java code in this module is generated from the .proto files. -->
           <compilerArgs combine.self="override"/>
           <annotationProcessorPaths combine.self="override"/>
           <proc>none</proc>

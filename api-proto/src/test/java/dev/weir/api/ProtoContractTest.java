@@ -30,13 +30,15 @@ import java.util.Locale;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// `weir.v1` only grows: what a released stub sends or understands is never taken away or changed.
+/// Checks that the `weir.v1` API stays backward compatible and that all proto names follow the
+/// style guide.
 ///
-/// The contract is listed line by line in `contract.txt`. A change that takes a line away breaks
-/// programs that exist. `./mvnw test -pl api-proto -Dcontract.update=true` adds the new lines.
+/// `contract.txt` lists every field, enum value and RPC, one per line. Removing or changing a line
+/// breaks existing applications. `./mvnw test -pl api-proto -Dcontract.update=true` adds new lines
+/// to the file.
 ///
-/// `weir.internal.v1` is spoken between nodes only, which name the protocol's version when they
-/// meet: it is held to the style, and not listed.
+/// `weir.internal.v1` is used only between nodes, which exchange the protocol version when they
+/// connect. It is checked for style but is not listed in the contract.
 class ProtoContractTest {
 
     private static final Path CONTRACT_FILE = Path.of("src/test/resources/contract.txt");
@@ -63,7 +65,7 @@ class ProtoContractTest {
         var actual = new TreeSet<>(FILES.stream().flatMap(ProtoContractTest::lines).toList());
 
         // Then
-        assertThat(actual).as("lines of the contract that are gone or changed").containsAll(listed);
+        assertThat(actual).as("contract lines that were removed or changed").containsAll(listed);
         if (Boolean.getBoolean("contract.update")) {
             Files.write(CONTRACT_FILE, actual, StandardCharsets.UTF_8);
         } else {
@@ -98,13 +100,13 @@ class ProtoContractTest {
     private static List<String> serviceViolations(ServiceDescriptor service) {
         var violations = new ArrayList<String>();
         if (!service.getName().endsWith("Service")) {
-            violations.add(service.getFullName() + ": a service's name ends in Service");
+            violations.add(service.getFullName() + ": a service name must end in Service");
         }
         for (var method : service.getMethods()) {
             if (!method.getInputType().getName().equals(method.getName() + "Request")
                     || !method.getOutputType().getName().equals(method.getName() + "Response")) {
                 violations.add(
-                        method.getFullName() + ": takes and gives its own Request and Response");
+                        method.getFullName() + ": must have its own Request and Response messages");
             }
         }
         return violations;
@@ -115,7 +117,13 @@ class ProtoContractTest {
                 type.getName().replaceAll("([a-z])([A-Z])", "$1_$2").toUpperCase(Locale.ROOT) + "_";
         return type.getValues().stream()
                 .filter(value -> !value.getName().startsWith(prefix))
-                .map(value -> type.getFullName() + "." + value.getName() + ": lacks " + prefix)
+                .map(
+                        value ->
+                                type.getFullName()
+                                        + "."
+                                        + value.getName()
+                                        + ": must start with "
+                                        + prefix)
                 .toList();
     }
 
