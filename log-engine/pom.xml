@@ -10,7 +10,7 @@
 
   <artifactId>log-engine</artifactId>
 
-  <description>One partition's log on disk, over a Disk port.</description>
+  <description>The on-disk log of one partition, implemented on the Disk interface.</description>
 
   <dependencies>
     <dependency>

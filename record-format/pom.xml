@@ -10,10 +10,11 @@
 
   <artifactId>record-format</artifactId>
 
-  <description>The record batch bytes that client, log and replicas agree on.</description>
+  <description>The record batch format that the client, the log and replication share.</description>
 
   <properties>
-    <!-- Programs of others use it: the oldest Java that is still widely run and has what the code needs. -->
+    <!-- Applications depend on this module, so it targets the oldest widely used Java version that has the features it
+         needs. -->
     <maven.compiler.release>21</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
   </properties>

@@ -5,7 +5,7 @@
       <pattern>%-5level %logger{20} %msg %kvp%n</pattern>
     </encoder>
   </appender>
-  <!-- Failing disks are what is tested. -->
+  <!-- The tests inject disk failures, so the resulting log messages are expected. -->
   <logger name="dev.weir.log.LogDirectory" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>

@@ -5,9 +5,10 @@ import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.NextSegmentPreallocator;
 import dev.weir.log.segment.PartitionFiles;
 
-/// Makes a log's heads, and the file of the next one ahead of time.
+/// Creates the new active segment when a log rolls, and has the file for the next segment
+/// preallocated in the background.
 ///
-/// **Threading:** the log's writer.
+/// Not thread-safe: used only by the log's writer.
 final class ActiveSegmentFactory {
 
     private final PartitionFiles files;
@@ -33,7 +34,7 @@ final class ActiveSegmentFactory {
                         && nowMs - active.createdMs() < config.segmentMs());
     }
 
-    /// A new head. Its files are not durable.
+    /// Creates an active segment. Its files are not durable until it is flushed.
     LogSegment create(long baseOffset, LogConfig config, long nowMs) {
         ensureDirectory();
         var prepared = next.take();
@@ -62,7 +63,7 @@ final class ActiveSegmentFactory {
         }
     }
 
-    /// Whether the partition's directory may not be durable in its parent.
+    /// Returns whether the partition directory's entry in its parent may not be durable yet.
     boolean isDirectoryNew() {
         return directoryNew;
     }
@@ -73,7 +74,7 @@ final class ActiveSegmentFactory {
         }
     }
 
-    /// Asks for the file of the next segment once this one is half full.
+    /// Requests preallocation of the next segment's file once `active` is half full.
     void preallocateNext(LogSegment active, LogConfig config) {
         if (active.sizeBytes() > config.segmentBytes() / 2) {
             stepBytes = Math.min(active.nextStepBytes(stepBytes), config.segmentBytes());

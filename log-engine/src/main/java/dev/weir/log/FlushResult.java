@@ -1,25 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-/// What a completed flush proves.
+/// The outcome of flushing (fsyncing) a partition log, as returned by
+/// [PartitionLog#complete(FlushTicket)].
 public sealed interface FlushResult {
 
-    /// Everything below this offset is on stable storage.
+    /// The flush succeeded: all records below `durableEndOffset` are on stable storage.
     ///
-    /// @param durableEndOffset exclusive; never falls but by truncation or reset
+    /// @param durableEndOffset the end of the durable records, exclusive; only a truncation or
+    ///   reset can lower it
     record Durable(long durableEndOffset) implements FlushResult {}
 
-    /// The log was truncated, reset or closed after the flush began: it proves nothing.
+    /// The log was truncated, reset or closed after the flush began, so the result is ignored.
     record Superseded() implements FlushResult {}
 
-    /// The small files beside the batches had no room, or could not be opened for want of file
-    /// descriptors. Nothing was proved; a later flush tries all of it again.
+    /// The flush could not write the log's metadata files because the disk was full or no file
+    /// descriptors were available. The durable end offset is unchanged, and the next flush retries
+    /// all of the work.
     ///
     /// @param cause a [LogException.DiskFullException] or
     ///   [LogException.ResourcesExhaustedException]
     record Rejected(LogException cause) implements FlushResult {}
 
-    /// The log failed for good, and with it its directory.
+    /// The flush failed permanently. Neither the log nor its data directory accepts further writes.
     ///
     /// @param cause the first failure
     record Failed(LogException cause) implements FlushResult {}

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-/// One flush of one log, between [PartitionLog#beginFlush] and [PartitionLog#complete].
+/// A pending flush (fsync) of a partition log, which runs on another thread while appends continue.
+/// [PartitionLog#beginFlush] creates it and [PartitionLog#complete] applies its result.
 ///
-/// **Threading:** [#run] once, on any thread that may wait for the disk and is never interrupted;
-/// what it did becomes visible to the log only through [PartitionLog#complete], on the log's turn.
-/// It never throws for the disk's sake: what happened is told by `complete`.
+/// Call [#run] once, on a thread that may block on disk I/O and is never interrupted. It does not
+/// throw I/O errors; `complete` reports them. The log's state changes only when the log's writer
+/// calls `complete`.
 public interface FlushTicket extends Runnable {
 
-    /// The log end offset, exclusive, that this flush will prove if it succeeds.
+    /// Returns the exclusive end of the offsets that are durable if this flush succeeds.
     long endOffset();
 
-    /// Bytes of batches that were not durable when it began.
+    /// Returns the size in bytes of the batches that were not durable when the flush began.
     long unflushedBytes();
 
-    /// Whether it is one that [LogDirectory#groupFlush] makes cheaper: the first of a new log.
+    /// Returns whether this is the first flush of a new log and can be batched with others by
+    /// [LogDirectory#groupFlush], which is cheaper than running each one.
     boolean canGroupFlush();
 }

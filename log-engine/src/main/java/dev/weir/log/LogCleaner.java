@@ -21,7 +21,8 @@ import java.util.function.IntConsumer;
 /// whether retention or a request to delete records moved that offset. No segment is deleted while
 /// a compaction is running.
 ///
-/// **Threading:** the log's writer. A [CompactionTask] runs concurrently on another thread.
+/// Not thread-safe: used only by the log's writer. A [CompactionTask] runs concurrently on another
+/// thread.
 final class LogCleaner {
 
     /// Limits the work of one call, because removing a segment renames two files.
@@ -41,8 +42,9 @@ final class LogCleaner {
     private final PartitionFiles files;
     private final CompactionCheckpoint compactionFile;
 
-    /// Wall time of the first retention check with a trusted clock, or 0. No segment without
-    /// timestamps counts as older, because the log may have been opened while the clock was behind.
+    /// The wall-clock time of the first retention check with a trusted clock, or 0. No segment
+    /// without timestamps counts as older, because the log may have been opened while the clock was
+    /// behind.
     private long firstRetentionCheckMs;
 
     private @Nullable CompactionTask runningCompaction;

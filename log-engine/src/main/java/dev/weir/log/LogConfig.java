@@ -5,16 +5,17 @@ import dev.weir.log.compaction.CompactionConfig;
 
 import java.util.concurrent.TimeUnit;
 
-/// What one partition's log is told about itself.
+/// The configuration of one partition's log: segment rolling, indexing, retention and compaction.
 ///
-/// @param segmentBytes a segment rolls before it would grow past this; `segment.bytes`
-/// @param segmentMs a segment rolls this long after its first append; `segment.ms`
-/// @param indexIntervalBytes bytes of batches between two index entries
-/// @param syncPreallocation whether the zeros ahead of the head are flushed as soon as they are
-///   written. It makes each flush of batches cheaper, and everything is written to the disk twice:
-///   worth it where somebody waits for flushes (docs/adr/0014). Never a matter of what is durable
-/// @param retention what may be removed from the start
-/// @param compaction whether only the last record of each key stays
+/// @param segmentBytes the size that a segment may reach before it rolls (`segment.bytes`)
+/// @param segmentMs the time after its first append at which a segment rolls (`segment.ms`)
+/// @param indexIntervalBytes the number of bytes of batches between two index entries
+/// @param syncPreallocation whether the zero-filled space preallocated in the active segment is
+///   flushed as soon as it is written. This makes flushes of batches cheaper but writes every byte
+///   to disk twice, so it pays off when producers wait for flushes (ADR 14). It does not affect
+///   durability.
+/// @param retention when old segments are deleted
+/// @param compaction whether and when the log is compacted
 public record LogConfig(
         int segmentBytes,
         long segmentMs,
@@ -23,11 +24,12 @@ public record LogConfig(
         RetentionPolicy retention,
         CompactionConfig compaction) {
 
-    /// 256 MiB, 7 days, 4 KiB; keeps everything.
+    /// Segments of 256 MiB or 7 days, an index entry every 4 KiB, unlimited retention and no
+    /// compaction.
     public static final LogConfig DEFAULT =
             new LogConfig(256 << 20, TimeUnit.DAYS.toMillis(7), 4 << 10);
 
-    /// For a log whose flushes are waited for, and that keeps everything.
+    /// Creates a configuration with `syncPreallocation`, unlimited retention and no compaction.
     public LogConfig(int segmentBytes, long segmentMs, int indexIntervalBytes) {
         this(
                 segmentBytes,
@@ -38,7 +40,7 @@ public record LogConfig(
                 CompactionConfig.OFF);
     }
 
-    /// Refuses what no log can work with.
+    /// Rejects non-positive sizes and times with an [IllegalArgumentException].
     public LogConfig {
         if (segmentBytes < 1 || segmentMs < 1 || indexIntervalBytes < 1) {
             throw new IllegalArgumentException(

@@ -40,18 +40,20 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/// One data directory: its lock, its identity, its budgets, and the partitions in it.
+/// Manages one data directory: its file lock, its identity, the recovery points of its partition
+/// logs, and the limits on open files, memory mappings and preallocated space that those logs
+/// share.
 ///
-/// After the first I/O error of any log in it nothing later is acknowledged from this directory:
-/// every log in it refuses appends and no flush proves anything. Reads go on. A full disk is not an
-/// I/O error, and a failed read of a few pages counts as corruption of those pages.
+/// After the first I/O error of any log, the directory acknowledges no more writes: all of its logs
+/// reject appends and no flush succeeds. Reads continue. A full disk is not an I/O error, and a
+/// failed read of a few pages counts as corruption of those pages.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class LogDirectory implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
-    /// Open logs from which on the first flushes of new ones may be made together.
+    /// The number of open logs at which the first flushes of new logs start to be batched.
     static final int GROUP_FLUSH_MIN_LOGS = 100;
 
     private final FailStopDisk failStop;
@@ -66,14 +68,16 @@ public final class LogDirectory implements AutoCloseable {
     private final OffsetCheckpoint recoveryPointFile;
     private volatile boolean unverified;
 
-    /// Opened when there are many logs: see [#groupFlush].
+    /// The file system handle for [#groupFlush], opened once there are many logs.
     private volatile Optional<Disk.Volume> volume = Optional.empty();
 
     private final ReentrantLock lock = new ReentrantLock();
     private Map<TopicIdPartition, Long>
-            recoveryPoints; // guarded by lock; immutable, as in the file
-    private final Map<TopicIdPartition, PartitionLog> openLogs = new TreeMap<>(); // guarded by lock
-    // Logs that were closed since the last checkpoint, with their durable ends. Guarded by lock.
+            recoveryPoints; // Guarded by lock. An immutable copy of the checkpoint file.
+    private final Map<TopicIdPartition, PartitionLog> openLogs =
+            new TreeMap<>(); // Guarded by lock.
+    // The durable end offsets of the logs that were closed since the last checkpoint. Guarded by
+    // lock.
     private final Map<TopicIdPartition, Long> closedEndOffsets = new TreeMap<>();
 
     private LogDirectory(
@@ -108,31 +112,33 @@ public final class LogDirectory implements AutoCloseable {
                         new ReadBufferPool());
     }
 
-    /// Takes a directory that `DirectoryIdentity.writeTo` has formatted for this process.
+    /// Locks and opens a directory that [LogDirectoryIdentity#writeTo] has formatted.
     ///
-    /// @param background runs what may wait for the disk but nobody waits for: preparing space,
-    ///   unmapping, deleting. One or more threads that are never interrupted; a direct executor is
-    ///   allowed and makes everything deterministic
-    /// @throws LogException.DirectoryLockedException if another process has it
-    /// @throws LogException.MissingFileException if it was never formatted, or wiped
-    /// @throws LogException.CorruptLogException if its identity cannot be read
-    /// @throws LogException.PreviousFailureException if an I/O error stopped it in an earlier run,
-    ///   and nobody removed the file that says so
+    /// @param background runs asynchronous disk work: preallocation, unmapping and deletion. Its
+    ///   threads must never be interrupted. A direct executor is allowed and makes all operations
+    ///   deterministic.
+    /// @throws LogException.DirectoryLockedException if another process has locked the directory
+    /// @throws LogException.MissingFileException if the directory was never formatted, or was wiped
+    /// @throws LogException.CorruptLogException if its identity file is corrupt
+    /// @throws LogException.PreviousFailureException if it had an I/O error in an earlier run and
+    ///   the failure marker has not been removed
     public static LogDirectory open(
             Disk disk, Path path, LogDirectoryConfig config, Executor background) {
         return open(disk, path, config, background, new SecureRandom()::nextLong);
     }
 
-    /// Takes a directory, with numbers for names from elsewhere.
+    /// Like [#open(Disk, Path, LogDirectoryConfig, Executor)], with a given source of nonces.
     ///
-    /// @param nonces random; one that repeats fails an operation, but harms no data
+    /// @param nonces supplies random numbers for file names and segment identities; a repeated
+    ///   value makes an operation fail but does not corrupt data
     public static LogDirectory open(
             Disk disk,
             Path path,
             LogDirectoryConfig config,
             Executor background,
             LongSupplier nonces) {
-        // Only of a directory that is ours: what fails before has lost nothing.
+        // Write a failure marker only once the directory is open. An earlier failure cannot have
+        // lost data.
         var opened = new AtomicBoolean();
         var failStop =
                 new FailStopDisk(
@@ -140,7 +146,8 @@ public final class LogDirectory implements AutoCloseable {
                         failure -> {
                             logFailure(path, failure, opened.get());
                             if (opened.get()) {
-                                // Not by the thread that met it: a failing disk may hang.
+                                // Write it in the background, because a failing disk may hang the
+                                // calling thread.
                                 runOrDrop(
                                         background,
                                         () ->
@@ -159,19 +166,19 @@ public final class LogDirectory implements AutoCloseable {
         return directory;
     }
 
-    /// Logs one line, however many partitions there are.
+    /// Logs the failure once for the directory instead of once per partition.
     ///
     /// @param isMarked whether the failure leaves a [DiskFailureMarker]
     private static void logFailure(Path path, LogException failure, boolean isMarked) {
         LOG.error(
-                "An I/O error ended the use of {}, nothing is acknowledged from it any more: {}{}",
+                "Data directory {} is offline after an I/O error and accepts no more writes: {}{}",
                 path,
                 PermissionDiagnostics.explain(failure)
                         .orElseGet(() -> failure.getMessage() + ". Repair or replace the disk"),
                 isMarked
                         ? "; remove the file '"
                                 + DiskFailureMarker.FILE
-                                + "' there before the next start"
+                                + "' from the directory before the next start"
                         : "");
     }
 
@@ -190,30 +197,32 @@ public final class LogDirectory implements AutoCloseable {
             case LogDirectoryIdentity.ReadOutcome.Missing _ ->
                     throw new LogException.MissingFileException(file);
             case LogDirectoryIdentity.ReadOutcome.Corrupt(var reason) ->
-                    throw new LogException.CorruptLogException(file, 0, "an identity", reason);
+                    throw new LogException.CorruptLogException(
+                            file, 0, "a valid directory identity", reason);
             case LogDirectoryIdentity.ReadOutcome.Foreign(_, var reason) ->
-                    throw new LogException.CorruptLogException(file, 0, "an identity", reason);
+                    throw new LogException.CorruptLogException(
+                            file, 0, "a valid directory identity", reason);
         };
     }
 
-    /// What the metadata knows this directory by (KIP-858).
+    /// Returns the ID that identifies this directory in the cluster metadata (KIP-858).
     public UUID directoryId() {
         return directoryId;
     }
 
-    /// Where it is.
     public Path path() {
         return path;
     }
 
-    /// The disk, which stops at the first I/O error: for the small files that the shell keeps here.
+    /// Returns this directory's disk, which rejects writes after the first I/O error. Callers use
+    /// it for their own checkpoint files in this directory.
     public Disk disk() {
         return disk;
     }
 
-    /// The partitions that have a directory here, in order. Those that were deleted are not among
-    /// them, nor those that never took a record. Which of them are strays only the metadata can
-    /// say.
+    /// Returns the partitions that have a directory here, sorted. Deleted partitions and those that
+    /// were never appended to are not included. The list may contain strays, which only the cluster
+    /// metadata can identify.
     public List<TopicIdPartition> partitions() {
         return disk.list(path).stream()
                 .map(entry -> TopicIdPartition.ofDirectoryName(nameOf(entry)))
@@ -226,9 +235,10 @@ public final class LogDirectory implements AutoCloseable {
         return path.getFileName().toString();
     }
 
-    /// Removes a partition: its directory is renamed and that made durable before return, its files
-    /// are deleted in the background. Its log, if open, is closed by this call: no turn of it may
-    /// run. Does nothing where there is no such partition.
+    /// Deletes a partition. Its directory is durably renamed before this method returns, and its
+    /// files are deleted in the background. Does nothing if the partition does not exist.
+    ///
+    /// If the log is open, this method closes it, so the log's writer must not be running.
     public void delete(TopicIdPartition partition) {
         lock.lock();
         try {
@@ -237,7 +247,8 @@ public final class LogDirectory implements AutoCloseable {
             if (log != null) {
                 log.closeWithoutFlush();
             }
-            // First, or a restart would miss what was durable.
+            // Clear the recovery point first. Otherwise recovery after a crash would report durable
+            // records as missing.
             writeRecoveryPoints(Map.of(partition, 0L));
         } finally {
             lock.unlock();
@@ -251,31 +262,36 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Takes a log that is damaged out of the way, so that the partition can begin anew, and keeps
-    /// it for some days. Durable on return. The log is not open.
+    /// Moves a corrupt log aside, so that the partition can start with an empty log. The files are
+    /// kept for [QuarantinedLogs#RETENTION_MS]. The log must not be open. Durable on return.
     ///
-    /// @param nowMs wall time
-    /// @return where its files are now
+    /// @param nowMs the wall-clock time
+    /// @return the directory that now holds the files
     public Path quarantineLog(TopicIdPartition partition, long nowMs) {
-        // In this order: with a lower recovery point, recovery would delete what is still intact.
+        // Lower the recovery point only after the move. Otherwise recovery could delete records
+        // that are still intact.
         var quarantined = quarantine().add(partition, nowMs, raiseRecoveryPoint(partition, 0));
         lowerRecoveryPoint(partition, 0);
         return quarantined;
     }
 
-    /// The logs that were set aside.
+    /// Returns the quarantined logs of this directory.
     public QuarantinedLogs quarantine() {
         return new QuarantinedLogs(disk, path);
     }
 
-    /// Makes recovery refuse a closed log that ends below an offset. Durable on return.
+    /// Raises the recovery point of a closed log to at least `offset`, so that recovery rejects the
+    /// log if it ends below that offset. Durable on return.
     ///
-    /// @return the recovery point
+    /// @return the resulting recovery point
     long raiseRecoveryPoint(TopicIdPartition partition, long offset) {
         lock.lock();
         try {
             if (openLogs.containsKey(partition)) {
-                throw new IllegalStateException("open: " + partition);
+                throw new IllegalStateException(
+                        "cannot raise the recovery point of "
+                                + partition
+                                + " while its log is open");
             }
             long known =
                     Math.max(
@@ -309,10 +325,10 @@ public final class LogDirectory implements AutoCloseable {
         return logs;
     }
 
-    /// Writes the new segments of a salvaged log into a staging directory, which [#install] or
-    /// [#discard] takes away again, or else the next start.
+    /// Writes the new segments of a salvaged log into a staging directory. [#install] or [#discard]
+    /// removes that directory; after a crash, the next start does.
     ///
-    /// @param local from [#scanIntact]
+    /// @param local the result of [#scanIntact]
     public LogRebuilder stage(
             TopicIdPartition partition,
             SalvagePlan plan,
@@ -338,10 +354,10 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Replaces a closed log with the staged one, and quarantines the files that it does not use.
-    /// Durable on return. If this is interrupted, recovery refuses the log, and it can be salvaged
+    /// Durable on return. If this is interrupted, recovery rejects the log, and it can be salvaged
     /// again.
     ///
-    /// @param nowMs wall time
+    /// @param nowMs the wall-clock time
     public void install(TopicIdPartition partition, LogRebuilder rebuild, long nowMs) {
         raiseRecoveryPoint(partition, rebuild.endOffset());
         rebuild.install(files(partition), quarantine().add(partition, nowMs, 0));
@@ -374,12 +390,15 @@ public final class LogDirectory implements AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("directory", directory)
                     .setCause(e)
-                    .log("a deleted partition is left for the next start");
+                    .log(
+                            "Failed to remove the files of a deleted partition; will retry at the"
+                                    + " next start");
         }
     }
 
     private void runInBackground(Runnable task) {
-        // While it is closing: the next start finds it by its name.
+        // A task that is dropped during shutdown is harmless: the next start finds the directory by
+        // its suffix.
         runOrDrop(background, task);
     }
 
@@ -387,14 +406,15 @@ public final class LogDirectory implements AutoCloseable {
         try {
             background.execute(task);
         } catch (RejectedExecutionException _) {
-            // Closing.
+            // The executor is shutting down.
         }
     }
 
-    /// Whether it failed in an earlier run, an operator cleared that, and its logs were not
-    /// recovered since: what they hold above their recovery points may exist in memory only.
+    /// Returns whether the directory failed in an earlier run and its logs have not been recovered
+    /// since an operator removed the failure marker. Data above their recovery points may then
+    /// exist only in the page cache.
     public boolean isUnverified() {
-        // As it was found: a failure of this process is a matter of a later one.
+        // A failure of the current process does not change this; it affects the next start.
         return unverified;
     }
 
@@ -410,16 +430,16 @@ public final class LogDirectory implements AutoCloseable {
         unverified = true;
     }
 
-    /// All logs are open that the directory is to have, each in the mode that such a directory
-    /// wants. Durable on return.
+    /// Clears [#isUnverified]. Call it once all of the directory's logs have been opened with the
+    /// [dev.weir.log.recovery.RecoveryMode] that an unverified directory requires. Durable on
+    /// return.
     public void markVerified() {
         DiskFailureMarker.markVerified(disk, path);
         unverified = false;
     }
 
-    /// Writes the recovery points of all open logs, if any moved, and closes and unmaps files that
-    /// nobody has used for a minute. To be called about once a second, on a thread that may wait
-    /// for the disk.
+    /// Writes the recovery points of all open logs if any has changed, and closes or unmaps idle
+    /// files. Call it about once per second, on a thread that may block on disk I/O.
     public void checkpoint() {
         disk.closeUnused();
         context.mmapBudget().dropUnused();
@@ -474,7 +494,8 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Writes the file if any of these differs from it. 0 is the same as none.
+    /// Applies the changes and writes the checkpoint file if its content differs. An offset of 0
+    /// removes the entry.
     private void writeRecoveryPoints(Map<TopicIdPartition, Long> changes) {
         var next = new TreeMap<>(recoveryPoints);
         changes.forEach(
@@ -491,7 +512,7 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Offset below which a partition had been durable at the last checkpoint.
+    /// Returns the offset below which the partition was durable at the last checkpoint, or 0.
     long recoveryPoint(TopicIdPartition partition) {
         lock.lock();
         try {
@@ -501,8 +522,9 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Makes sure, durably, that the recovery point is not above an offset. The log must have
-    /// lowered its durable end before, so that no checkpoint raises it again.
+    /// Durably lowers the recovery point to `offset` if it is higher. The log must lower its
+    /// durable end offset first, so that a concurrent checkpoint cannot raise the recovery point
+    /// again.
     void lowerRecoveryPoint(TopicIdPartition partition, long offset) {
         lock.lock();
         try {
@@ -519,7 +541,8 @@ public final class LogDirectory implements AutoCloseable {
         try {
             closedEndOffsets.remove(log.partition());
             if (openLogs.putIfAbsent(log.partition(), log) != null) {
-                throw new IllegalStateException("opened twice: " + log.partition());
+                throw new IllegalStateException(
+                        "the log of " + log.partition() + " is already open");
             }
             if (openLogs.size() == GROUP_FLUSH_MIN_LOGS && volume.isEmpty()) {
                 volume = disk.volume(path);
@@ -540,16 +563,17 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Whether new logs may flush together.
+    /// Returns whether [#groupFlush] is available.
     boolean supportsGroupFlush() {
         return volume.isPresent();
     }
 
-    /// Runs flushes of several logs as one: each of them [FlushTicket#canGroupFlush].
+    /// Flushes several logs with one call to the file system, instead of calling [FlushTicket#run]
+    /// on each ticket. [FlushTicket#canGroupFlush] must be true for all of them, and
+    /// [PartitionLog#complete] reports their results.
     ///
-    /// Instead of [FlushTicket#run], on a thread that may wait for the disk; the outcomes are told
-    /// by [PartitionLog#complete]. The whole file system is flushed: it takes as long as a flush of
-    /// everything that others have written there.
+    /// Blocks until the whole file system is flushed, including data that other processes have
+    /// written.
     public void groupFlush(List<FlushTicket> tickets) {
         LogFlush.runAsGroup(
                 tickets.stream().map(LogFlush.class::cast).toList(), volume.orElseThrow());
@@ -564,27 +588,28 @@ public final class LogDirectory implements AutoCloseable {
         return config;
     }
 
-    /// Bytes allocated ahead of all heads and not yet written.
+    /// Returns the number of bytes that are preallocated for active segments and not yet written.
     public long preallocatedBytes() {
         return context.preallocationBudget().usedBytes();
     }
 
-    /// Files that are open now; never more than the configuration allows.
+    /// Returns the number of open file descriptors, at most [LogDirectoryConfig#maxOpenFiles].
     public int openFiles() {
         return disk.openFiles();
     }
 
-    /// Mappings that live now.
+    /// Returns the current number of memory mappings.
     public int mappingCount() {
         return context.mmapBudget().mappingCount();
     }
 
-    /// The first I/O error, if there was one.
+    /// Returns the I/O error that failed this directory, if any.
     public Optional<LogException.DiskFailedException> failure() {
         return failStop.failure();
     }
 
-    /// Writes the recovery points and frees the lock. The logs are closed before, by their owners.
+    /// Writes the recovery points, unless the directory has failed, and releases its lock. The logs
+    /// must have been closed first.
     @Override
     public void close() {
         try {

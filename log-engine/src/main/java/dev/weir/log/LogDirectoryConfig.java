@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-/// The budgets of one data directory.
+/// The resource limits of one data directory: preallocated space, memory mappings and open files.
 ///
-/// @param maxPreallocatedBytes space that may be allocated ahead of all logs' heads, in bytes
-/// @param maxMappings mappings that may live at a time; part of `vm.max_map_count`
-/// @param maxMappedBytes bytes of sealed segments that stay mapped; older ones are read through
-///   channels
-/// @param maxOpenFiles files of logs that may be open at a time; the others are opened again when
-///   they are used
-/// @param initialStepBytes first step by which a segment's file grows ahead of its head; the step
+/// @param maxPreallocatedBytes the maximum space preallocated for the active segments of all logs
+/// @param maxMappings the maximum number of memory mappings, which count towards `vm.max_map_count`
+/// @param maxMappedBytes the maximum total size of the sealed segments that stay mapped; older
+///   segments are read through file channels
+/// @param maxOpenFiles the maximum number of open files; others are reopened on demand
+/// @param initialStepBytes the size of the first preallocation step of a segment file; the step
 ///   doubles up to [#maxStepBytes]
-/// @param maxStepBytes largest step
+/// @param maxStepBytes the size of the largest preallocation step
 public record LogDirectoryConfig(
         long maxPreallocatedBytes,
         int maxMappings,
@@ -20,26 +19,32 @@ public record LogDirectoryConfig(
         int initialStepBytes,
         int maxStepBytes) {
 
-    /// 1 GiB ahead, 8,192 maps, 4 GiB of sealed segments mapped, 1,024 open files, steps of 64 KiB
-    /// to 2 MiB (larger ones cost more than they save: docs/adr/0012).
+    /// 1 GiB of preallocated space, 8,192 mappings, 4 GiB of mapped sealed segments, 1,024 open
+    /// files, and steps from 64 KiB to 2 MiB. Larger steps cost more than they save (ADR 12).
     public static final LogDirectoryConfig DEFAULT =
             new LogDirectoryConfig(1L << 30, 8_192, 4L << 30, 1_024, 64 << 10, 2 << 20);
 
-    /// Refuses what cannot work.
+    /// Rejects invalid limits with an [IllegalArgumentException].
     public LogDirectoryConfig {
         if (maxPreallocatedBytes < 0 || maxMappings < 0 || maxMappedBytes < 0) {
-            throw new IllegalArgumentException("budgets must not be negative");
+            throw new IllegalArgumentException(
+                    "maxPreallocatedBytes, maxMappings and maxMappedBytes must not be negative");
         }
         if (maxOpenFiles < 1) {
-            throw new IllegalArgumentException("filesMax " + maxOpenFiles + " < 1");
+            throw new IllegalArgumentException(
+                    "maxOpenFiles must be at least 1, but is " + maxOpenFiles);
         }
         if (initialStepBytes < 1 || maxStepBytes < initialStepBytes) {
             throw new IllegalArgumentException(
-                    "steps from " + initialStepBytes + " to " + maxStepBytes + " bytes");
+                    "initialStepBytes "
+                            + initialStepBytes
+                            + " must be between 1 and maxStepBytes "
+                            + maxStepBytes);
         }
     }
 
-    /// What each of several directories gets that share what the system gives one process.
+    /// Returns the limits for each of several directories that share the process-wide limits on
+    /// mappings and open files equally.
     public LogDirectoryConfig dividedAmong(int directories) {
         return new LogDirectoryConfig(
                 maxPreallocatedBytes,
@@ -50,7 +55,7 @@ public record LogDirectoryConfig(
                 maxStepBytes);
     }
 
-    /// The same with another number of open files.
+    /// Returns a copy with a different [#maxOpenFiles].
     public LogDirectoryConfig withMaxOpenFiles(int files) {
         return new LogDirectoryConfig(
                 maxPreallocatedBytes,

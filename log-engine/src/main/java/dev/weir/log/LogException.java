@@ -6,11 +6,12 @@ import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 
-/// The environment failed the log: a disk is full or broken, stored bytes are not what was written,
-/// or the log or its directory is not open to the caller.
+/// The base class of storage failures: the disk is full or has failed, stored data is corrupt or
+/// missing, or the log or its directory is closed or locked.
 ///
-/// Unchecked, because only the partition's boundary can act on it. What a healthy cluster expects
-/// (an old epoch, an offset out of range, a duplicate) is never an exception but a sealed result.
+/// These exceptions are unchecked because only the code that owns the partition can handle them.
+/// Conditions that are normal in a healthy cluster, such as a stale epoch, an offset out of range
+/// or a duplicate batch, are returned as results instead.
 public abstract sealed class LogException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -22,13 +23,13 @@ public abstract sealed class LogException extends RuntimeException {
         this.path = path;
     }
 
-    /// The file or directory that the failure is about.
+    /// Returns the file or directory that is affected.
     public final Path path() {
         return path;
     }
 
-    /// No room for what was asked. Nothing that was acknowledged is affected: reads go on, and the
-    /// same call may succeed later. Bytes in the range that was being written are undefined.
+    /// The disk has insufficient free space. Acknowledged data is not affected, reads continue, and
+    /// a retry may succeed. The contents of the range that was being written are undefined.
     public static final class DiskFullException extends LogException {
 
         private static final long serialVersionUID = 1L;
@@ -36,16 +37,17 @@ public abstract sealed class LogException extends RuntimeException {
         private final long requestedBytes;
         private final String detail;
 
-        /// @param path file that could not grow, or directory that could not take an entry
-        /// @param requestedBytes what was asked for, in bytes; 0 for a directory entry
-        /// @param cause the system's error, if one came
+        /// @param path the file that could not grow, or the directory to which no entry could be
+        ///   added
+        /// @param requestedBytes the space that was needed, or 0 for a directory entry
+        /// @param cause the operating system's error, if any
         public DiskFullException(Path path, long requestedBytes, @Nullable Throwable cause) {
             this(
                     path,
                     requestedBytes,
                     requestedBytes == 0
                             ? "the disk is full"
-                            : "the disk is full: " + requestedBytes + " bytes were asked for",
+                            : "the disk is full: cannot allocate " + requestedBytes + " bytes",
                     cause);
         }
 
@@ -56,16 +58,16 @@ public abstract sealed class LogException extends RuntimeException {
             this.detail = detail;
         }
 
-        /// The disk has room, but not for records.
+        /// Reports that a write of records would use the space that is reserved for metadata.
         ///
-        /// @param freeBytes what is free
-        /// @param reservedBytes what has to stay free
+        /// @param freeBytes the current free space
+        /// @param reservedBytes the space that must remain free
         public static DiskFullException nearlyFull(
                 Path path, long requestedBytes, long freeBytes, long reservedBytes) {
             return new DiskFullException(
                     path,
                     requestedBytes,
-                    "less than %d MiB of the disk would stay free: %.1f MiB are, %.1f MiB were asked for"
+                    "the disk is nearly full: %d MiB must stay free, %.1f MiB are free, and the write needs %.1f MiB"
                             .formatted(reservedBytes >> 20, mib(freeBytes), mib(requestedBytes)),
                     null);
         }
@@ -74,35 +76,35 @@ public abstract sealed class LogException extends RuntimeException {
             return bytes / (double) (1 << 20);
         }
 
-        /// What is missing, in words and numbers, without the path.
+        /// Returns the message without the path.
         public String detail() {
             return detail;
         }
 
-        /// What was asked for, in bytes.
+        /// Returns the space that was needed, in bytes.
         public long requestedBytes() {
             return requestedBytes;
         }
     }
 
     /// A read, write, flush or directory operation failed with an I/O error, or the directory had
-    /// already failed. After the first one nothing later in that directory may be acknowledged: a
-    /// repeated flush reports success although the data is gone (fsyncgate).
+    /// already failed. After the first such error, no write to that directory may be acknowledged,
+    /// because a retried flush can report success although the data was lost ("fsyncgate").
     public static final class DiskFailedException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
         private final String operation;
 
-        /// @param path file or directory that the operation was on
-        /// @param operation the port's word for it, for example `flush`
-        /// @param cause the system's error or the first failure of the directory, if there is one
+        /// @param path the file or directory of the operation
+        /// @param operation the name of the disk operation, for example `flush`
+        /// @param cause the operating system's error or the directory's first failure, if any
         public DiskFailedException(Path path, String operation, @Nullable Throwable cause) {
             super(path, operation + " failed: " + path + reason(cause), cause);
             this.operation = operation;
         }
 
-        /// The operation that failed, in the port's words.
+        /// Returns the name of the disk operation that failed.
         public String operation() {
             return operation;
         }
@@ -112,23 +114,29 @@ public abstract sealed class LogException extends RuntimeException {
         }
     }
 
-    /// The process or the machine ran out of something that is not the disk's: file descriptors, or
-    /// memory and room for mappings. Nothing that was acknowledged is affected, and the same call
-    /// may succeed later. Bytes in a range that was being written are undefined. Never of a flush
-    /// that had begun.
+    /// The process or the machine ran out of file descriptors, memory or memory mappings.
+    /// Acknowledged data is not affected, and a retry may succeed. The contents of a range that was
+    /// being written are undefined. An error of the fsync itself is never reported as this type.
     public static final class ResourcesExhaustedException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
-        /// @param path file or directory that the operation was on
-        /// @param operation the port's word for it, for example `open`
-        /// @param cause the system's error
+        /// @param path the file or directory of the operation
+        /// @param operation the name of the disk operation, for example `open`
+        /// @param cause the operating system's error
         public ResourcesExhaustedException(Path path, String operation, Throwable cause) {
-            super(path, operation + " refused: " + path + ": " + cause, cause);
+            super(
+                    path,
+                    operation
+                            + " failed for lack of file descriptors or memory: "
+                            + path
+                            + ": "
+                            + cause,
+                    cause);
         }
     }
 
-    /// Stored bytes are not what was written. They are never served and never replicated.
+    /// Stored data is corrupt. Corrupt bytes are never served or replicated.
     public static final class CorruptLogException extends LogException {
 
         private static final long serialVersionUID = 1L;
@@ -138,10 +146,10 @@ public abstract sealed class LogException extends RuntimeException {
         private final String actual;
         private final OptionalLong nextOffset;
 
-        /// @param path file that holds the bytes
-        /// @param position where in the file, in bytes
-        /// @param expected what the bytes had to be
-        /// @param actual what they are
+        /// @param path the corrupt file
+        /// @param position the byte position of the corruption in the file
+        /// @param expected a noun phrase that describes the expected content
+        /// @param actual a description of what was found
         public CorruptLogException(Path path, long position, String expected, String actual) {
             this(path, position, expected, actual, OptionalLong.empty());
         }
@@ -171,7 +179,14 @@ public abstract sealed class LogException extends RuntimeException {
                 Path path, long position, String expected, String actual, OptionalLong nextOffset) {
             super(
                     path,
-                    path + " at " + position + ": expected " + expected + ", found " + actual,
+                    "corrupt data in "
+                            + path
+                            + " at position "
+                            + position
+                            + ": expected "
+                            + expected
+                            + ", found "
+                            + actual,
                     null);
             this.position = position;
             this.expected = expected;
@@ -179,84 +194,85 @@ public abstract sealed class LogException extends RuntimeException {
             this.nextOffset = nextOffset;
         }
 
-        /// The same, from a read that can go on after the damage.
+        /// Returns a copy that includes the offset at which reading can resume after the
+        /// corruption.
         public CorruptLogException withNextOffset(long offset) {
             return new CorruptLogException(
                     path(), position, expected, actual, OptionalLong.of(offset));
         }
 
-        /// Where a read can go on after the damage; empty if nobody looked.
+        /// Returns the offset at which reading can resume after the corruption, or empty if it was
+        /// not determined.
         public OptionalLong nextOffset() {
             return nextOffset;
         }
 
-        /// Where in the file, in bytes.
+        /// Returns the byte position of the corruption in the file.
         public long position() {
             return position;
         }
 
-        /// What the bytes had to be.
+        /// Returns a description of the expected content.
         public String expected() {
             return expected;
         }
 
-        /// What the bytes are.
+        /// Returns a description of what was found.
         public String actual() {
             return actual;
         }
     }
 
-    /// A file that must be there is not.
+    /// A required file or directory does not exist.
     public static final class MissingFileException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
-        /// @param path the file that is missing
         public MissingFileException(Path path) {
             super(path, "no such file: " + path, null);
         }
     }
 
-    /// The log was closed, or failed earlier and takes no more calls.
+    /// The log or file has been closed.
     public static final class LogClosedException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
         /// @param path the log's directory, or the closed file
         public LogClosedException(Path path) {
-            super(path, "closed: " + path, null);
+            super(path, "the log or file is closed: " + path, null);
         }
     }
 
-    /// An I/O error stopped the directory in an earlier run, and nobody has cleared it since.
+    /// The directory had an I/O error in an earlier run, and an operator has not yet removed its
+    /// failure marker.
     public static final class PreviousFailureException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
-        /// @param marker the file that says so
-        /// @param reason what it says
+        /// @param marker the failure marker file
+        /// @param reason the error recorded in that file
         public PreviousFailureException(Path marker, String reason) {
             super(
                     marker,
                     marker.getParent()
                             + " failed in an earlier run ("
                             + reason
-                            + "): fix or replace the disk; records since the last recovery point"
-                            + " may be lost, and removing "
+                            + "): repair or replace the disk, then remove "
                             + marker
-                            + " accepts that",
+                            + " to accept that records written since the last recovery point may be"
+                            + " lost",
                     null);
         }
     }
 
-    /// Another process holds the directory.
+    /// Another process has locked the directory.
     public static final class DirectoryLockedException extends LogException {
 
         private static final long serialVersionUID = 1L;
 
-        /// @param path the directory
         public DirectoryLockedException(Path path) {
-            super(path, "in use by another process: " + path, null);
+            super(path, "the directory is in use by another process: " + path, null);
         }
     }
 }

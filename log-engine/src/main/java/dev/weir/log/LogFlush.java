@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.util.IdentityHashMap;
 import java.util.List;
 
-/// What one flush covers, and what came of it.
+/// Flushes the dirty segments and the metadata files of one partition log to disk. This
+/// implementation of [FlushTicket] holds the state captured when the flush began, and the error, if
+/// any, once it has run.
 final class LogFlush implements FlushTicket {
 
     private final Scope scope;
@@ -22,11 +24,11 @@ final class LogFlush implements FlushTicket {
     private final boolean isCoveredByVolume;
     private boolean completed;
     private @Nullable LogException error;
-    // Written last: who sees it sees the error.
+    // Written last, to publish `error`.
     private volatile boolean hasRun;
 
-    /// @param isCoveredByVolume whether an error of anything written for this log is told by the
-    ///   directory's volume
+    /// @param isCoveredByVolume whether the directory's [Disk.Volume] reports the errors of all
+    ///   writes to this log
     LogFlush(
             Scope scope,
             PartitionFiles files,
@@ -38,14 +40,14 @@ final class LogFlush implements FlushTicket {
         this.stateFiles = stateFiles;
     }
 
-    /// Captured on the log's turn.
+    /// The state to flush, captured by the log's writer.
     ///
-    /// @param generation truncations and resets so far
-    /// @param endOffset log end
-    /// @param parts segments, each held
-    /// @param directoryNew whether the partition's directory may not be durable itself
-    /// @param epochs history at the end
-    /// @param snapshots producer states to be written
+    /// @param generation the number of truncations and resets so far
+    /// @param endOffset the log end offset
+    /// @param parts the dirty segments, each retained until [#finish]
+    /// @param directoryNew whether the partition directory itself may not be durable yet
+    /// @param epochs the leader epoch history at the log end
+    /// @param snapshots the producer snapshots to write
     record Scope(
             long generation,
             long endOffset,
@@ -64,7 +66,7 @@ final class LogFlush implements FlushTicket {
         return scope.parts().stream().mapToLong(SegmentFlush::unflushedBytes).sum();
     }
 
-    /// Several files and two directories wait for the disk, for a few bytes.
+    /// On its own, a first flush syncs several files and two directories for only a few bytes.
     @Override
     public boolean canGroupFlush() {
         return isCoveredByVolume && isFirst();
@@ -74,7 +76,7 @@ final class LogFlush implements FlushTicket {
         return scope;
     }
 
-    /// Runs many that gain by it, with one call to the file system for all.
+    /// Runs the given first flushes with a single flush of the file system.
     static void runAsGroup(List<LogFlush> flushes, Disk.Volume volume) {
         var errors = new IdentityHashMap<LogFlush, LogException>();
         for (var flush : flushes) {
@@ -84,7 +86,8 @@ final class LogFlush implements FlushTicket {
                 errors.put(flush, e);
             }
         }
-        // Whatever ends this early leaves all unproved.
+        // Assume failure, so that an unexpected exception cannot make any flush count as
+        // successful.
         @Nullable LogException failure =
                 new LogException.DiskFailedException(Path.of(""), "flush", null);
         try {
@@ -103,7 +106,8 @@ final class LogFlush implements FlushTicket {
 
     @Override
     public void run() {
-        // As above.
+        // Assume failure, so that an unexpected exception cannot make the flush count as
+        // successful.
         @Nullable LogException outcome =
                 new LogException.DiskFailedException(files.directory(), "flush", null);
         try {
@@ -133,8 +137,7 @@ final class LogFlush implements FlushTicket {
         }
     }
 
-    /// Whether nothing of the log was durable before, and there is no order to keep between its
-    /// files.
+    /// Returns whether none of the log is durable yet and its files can be synced in any order.
     private boolean isFirst() {
         var parts = scope.parts();
         return scope.directoryNew()
@@ -143,12 +146,15 @@ final class LogFlush implements FlushTicket {
                 && !parts.getFirst().sealed();
     }
 
-    /// The error of a run that returned. Once.
+    /// Releases the segments and returns the error of the flush, or `null` if it succeeded.
     ///
-    /// @throws IllegalStateException if it did not run, or was completed before
+    /// @throws IllegalStateException if the flush has not run, or was already finished
     @Nullable LogException finish() {
         if (!hasRun || completed) {
-            throw new IllegalStateException(completed ? "completed twice" : "not run yet");
+            throw new IllegalStateException(
+                    completed
+                            ? "the flush has already been completed"
+                            : "the flush has not run yet");
         }
         completed = true;
         scope.parts().forEach(SegmentFlush::release);

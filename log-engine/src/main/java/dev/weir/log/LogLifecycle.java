@@ -6,11 +6,10 @@ import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Tracks whether a partition log accepts changes. It does not after it has failed or was closed,
-/// or while a truncation or reset is incomplete.
+/// Tracks whether a partition log accepts changes. It accepts none after it has failed or was
+/// closed, or while a truncation or reset is incomplete.
 ///
-/// **Threading:** only the log's writer changes this state. [#isClosed] and [#failure] may be
-/// called from any thread.
+/// Only the log's writer changes this state. [#isClosed] and [#failure] are thread-safe.
 final class LogLifecycle {
 
     /// An operation that has started and not finished, for example because the disk became full.
@@ -60,7 +59,10 @@ final class LogLifecycle {
     void requireWritable() {
         requireUsable();
         if (pendingOperation != PendingOperation.NONE) {
-            throw new IllegalStateException("not finished: " + pendingOperation);
+            throw new IllegalStateException(
+                    "the log is not writable until the incomplete "
+                            + pendingOperation
+                            + " has been retried");
         }
     }
 

@@ -3,19 +3,21 @@ package dev.weir.log;
 
 import java.nio.ByteBuffer;
 
-/// Whole batches of a log, as they are stored, held in memory until the last owner releases them.
+/// A reference-counted buffer of complete record batches that were read from a log, in their stored
+/// format.
 ///
-/// The bytes below a high watermark never change. The buffers it hands out must not be used after
-/// the release that ends the slice: behind them may be a mapping that is gone by then.
+/// Bytes below the high watermark never change. Buffers obtained from a slice must not be used
+/// after its last reference is released, because they may be backed by a memory mapping that has
+/// been unmapped.
 ///
-/// **Threading:** any thread; [#retain] only by who holds the slice.
+/// Thread-safe. Only a caller that already holds a reference may call [#retain].
 public interface LogSlice {
 
-    /// The batches, big-endian, read-only. Each call gives a new buffer over the same bytes; direct
-    /// on a real disk.
+    /// Returns a new read-only, big-endian buffer over the batches. It is a direct buffer on a real
+    /// disk.
     ByteBuffer buffer();
 
-    /// Size of the batches in bytes; may be 0.
+    /// Returns the size of the batches in bytes, which may be 0.
     int sizeBytes();
 
     /// The memory that the slice keeps allocated until it is released, in bytes. It is 0 for
@@ -24,18 +26,19 @@ public interface LogSlice {
         return sizeBytes();
     }
 
-    /// Base offset of the first batch: at or below the offset that was asked for. The offset asked
-    /// for if there is no batch.
+    /// Returns the base offset of the first batch, which is at or below the requested offset.
+    /// Returns the requested offset if the slice is empty.
     long baseOffset();
 
-    /// Offset after the last record: where to read on. The offset asked for if there is no batch.
+    /// Returns the offset after the last batch, at which the next read should start. Returns the
+    /// requested offset if the slice is empty.
     long nextOffset();
 
-    /// Adds an owner.
+    /// Increments the reference count.
     void retain();
 
-    /// Takes one owner away; the last one frees the memory.
+    /// Decrements the reference count, and frees the memory when it reaches zero.
     ///
-    /// @throws IllegalStateException if all owners had released
+    /// @throws IllegalStateException if all references have already been released
     void release();
 }

@@ -5,11 +5,12 @@ import dev.weir.log.recovery.LogStateWriter;
 
 import org.jspecify.annotations.Nullable;
 
-/// One writing-down of a log's start, between [PartitionLog#beginLogStartCheckpoint] and
-/// [PartitionLog#complete(StartRecord)].
+/// A task that persists a partition's log start offset and the producer state at that offset.
+/// [PartitionLog#beginLogStartCheckpoint] creates it and
+/// [PartitionLog#complete(LogStartCheckpoint)] applies its result.
 ///
-/// **Threading:** [#run] once, on any thread that may wait for the disk and is never interrupted;
-/// the rest on the log's turn, afterwards. `run` never throws for the disk's sake.
+/// Call [#run] once, on a thread that may block on disk I/O and is never interrupted. It records
+/// I/O errors instead of throwing them. The log's writer calls the other methods afterwards.
 public final class LogStartCheckpoint implements Runnable {
 
     private final LogStateWriter files;
@@ -18,7 +19,7 @@ public final class LogStartCheckpoint implements Runnable {
     private volatile boolean isWritten;
     private volatile @Nullable LogException failure;
 
-    /// @param start producer states at the new start
+    /// @param start the producer snapshot at the new start offset
     LogStartCheckpoint(
             LogStateWriter files, long generation, LogStateWriter.ProducerSnapshot start) {
         this.files = files;

@@ -15,8 +15,8 @@ import java.util.Optional;
 /// files below it that are never read and that the next recovery deletes. The only other change is
 /// a reset, for which [SegmentedLog] writes the checkpoint itself.
 ///
-/// **Threading:** the log's writer, except for [#offset]. A [LogStartCheckpoint] runs on another
-/// thread.
+/// Not thread-safe: used only by the log's writer, except for [#offset]. A [LogStartCheckpoint]
+/// runs on another thread.
 final class LogStartState {
 
     private final LogLifecycle lifecycle;
@@ -58,7 +58,11 @@ final class LogStartState {
     /// @param producers the producer state at the log end
     void advanceTo(long newOffset, long endOffset, ProducerStates producers) {
         if (newOffset > endOffset) {
-            throw new IllegalArgumentException(newOffset + " is above " + endOffset);
+            throw new IllegalArgumentException(
+                    "the new log start offset "
+                            + newOffset
+                            + " is above the log end offset "
+                            + endOffset);
         }
         if (newOffset > offset) {
             offset = newOffset;

@@ -22,24 +22,26 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
-/// One partition's log: batches in offset order, in segments on one disk.
+/// The on-disk log of one partition replica: record batches in offset order, stored in segment
+/// files in one data directory.
 ///
-/// **Threading:** one writer. All methods but those marked *any thread* are called by one thread at
-/// a time (the partition's turn), with a happens-before between turns. None of them waits for a
-/// flush except [#open], [#truncateTo], [#resetTo] and [#close].
+/// The log has a single writer. Methods that are not marked thread-safe must be called by one
+/// thread at a time, with a happens-before relation between calls; the partition's mailbox provides
+/// this. Of the writer's methods, only [#open], [#truncateTo], [#resetTo] and [#close] wait for a
+/// flush.
 ///
-/// **Durability:** nothing is durable on return of an append. Bytes become durable only through
-/// [#beginFlush], [FlushTicket#run], [#complete].
+/// An append is not durable when it returns. Data becomes durable only through [#beginFlush],
+/// [FlushTicket#run] and [#complete(FlushTicket)].
 ///
-/// **Failure:** every method may throw [LogException]. [LogException.DiskFullException] and
-/// [LogException.ResourcesExhaustedException] of an append leave the log as it was, readable, and
-/// the next append may succeed. Any other one ends the log: what was appended may be read, nothing
-/// more is taken or proved.
+/// Every method may throw [LogException]. If an append throws [LogException.DiskFullException] or
+/// [LogException.ResourcesExhaustedException], the log is unchanged and the next append may
+/// succeed. Any other error fails the log permanently: it remains readable, but accepts no more
+/// appends or flushes.
 ///
-/// **Structure:** this class is the public interface of four classes that each own part of the
-/// state. [SegmentedLog] owns the segment list, the end offsets, the epochs and the producer state,
-/// and lists the calls that change them. [LogStartState] owns the start offset, [LogLifecycle]
-/// knows whether the log accepts changes, and [LogCleaner] decides on deletion and compaction.
+/// This class is a facade over four classes that each own part of the state. [SegmentedLog] owns
+/// the segment list, the end offsets, the epochs and the producer state, and lists the calls that
+/// change them. [LogStartState] owns the start offset, [LogLifecycle] tracks whether the log
+/// accepts changes, and [LogCleaner] decides on deletion and compaction.
 public final class PartitionLog implements AutoCloseable {
 
     private RecoveryReport recoveryReport;
@@ -74,18 +76,20 @@ public final class PartitionLog implements AutoCloseable {
         this.scrub = new LogScrub(files, log::segments);
     }
 
-    /// Opens a partition's log and recovers it. Waits for the disk: everything kept is durable on
-    /// return. Makes no file for a partition that has none.
+    /// Opens and recovers a partition's log. Blocks on disk I/O; all recovered data is durable on
+    /// return. Creates no files for a partition that has none.
     ///
-    /// @param nowMs wall time; producers whose batches are read again count as active now
-    /// @throws LogException.CorruptLogException if bytes that had been durable are damaged: nothing
-    ///   was changed then, and only an operator's word may give anything up
+    /// @param nowMs the wall-clock time; producers whose batches are replayed count as active at
+    ///   this time
+    /// @throws LogException.CorruptLogException if data that was already durable is corrupt; no
+    ///   records are discarded in that case
     public static PartitionLog open(
             LogDirectory directory, TopicIdPartition partition, LogConfig config, long nowMs) {
         return open(directory, partition, config, RecoveryMode.KEEP_ALL, nowMs);
     }
 
-    /// Opens with a given answer to damage.
+    /// Opens and recovers a partition's log, handling corruption and unflushed data as `mode`
+    /// specifies.
     public static PartitionLog open(
             LogDirectory directory,
             TopicIdPartition partition,
@@ -106,51 +110,56 @@ public final class PartitionLog implements AutoCloseable {
         return log;
     }
 
-    /// What [#open] found and did. *Any thread.*
+    /// Returns what recovery found and repaired during [#open]. Thread-safe.
     public RecoveryReport recoveryReport() {
         return recoveryReport;
     }
 
-    /// Which partition this is. *Any thread.*
+    /// Returns the partition that this log stores. Thread-safe.
     public TopicIdPartition partition() {
         return partition;
     }
 
-    /// Takes new settings; they hold from the next append on.
+    /// Replaces the configuration, with effect from the next append.
     public void configure(LogConfig newConfig) {
         log.updateConfig(newConfig);
     }
 
-    /// Appends one batch as a leader does: its base offset becomes the log end offset.
+    /// Appends one batch as the leader, assigning the log end offset as its base offset.
     ///
-    /// @param batch exactly one batch that `BatchValidator` accepted, between position and limit.
-    ///   Base offset and leader epoch are stamped into it; position and limit stay
-    /// @param leaderEpoch at or above the newest in the log
-    /// @param nowMs wall time, for `segment.ms`
+    /// @param batch exactly one batch, between position and limit, that `BatchValidator` has
+    ///   accepted. The base offset and leader epoch are written into it; its position and limit are
+    ///   not changed.
+    /// @param leaderEpoch the current leader epoch, which must not be below the latest one in the
+    ///   log
+    /// @param nowMs the wall-clock time, for `segment.ms`
     public AppendResult append(ByteBuffer batch, int leaderEpoch, long nowMs) {
         return append(List.of(batch), leaderEpoch, nowMs);
     }
 
-    /// Appends several batches, one a buffer, with one gathering write. All or none are appended.
+    /// Appends several batches as the leader, with one gathering write. Either all or none are
+    /// appended.
     ///
-    /// @param batches at least one; each as in [#append(ByteBuffer, int, long)]
+    /// @param batches at least one buffer, each with one batch as in [#append(ByteBuffer, int,
+    ///   long)]
     public AppendResult append(List<ByteBuffer> batches, int leaderEpoch, long nowMs) {
         return counted(log.appendAsLeader(batches, leaderEpoch, nowMs), nowMs);
     }
 
-    /// Appends batches as a follower does: offsets and epochs are those the leader stamped.
+    /// Appends batches as a follower, keeping the offsets and epochs that the leader assigned.
+    /// Either all or none are appended.
     ///
-    /// @param batches one or more whole batches that `BatchValidator` accepted, between position
-    ///   and limit; the first begins at or above the log end offset, offsets rise, epochs do not
-    ///   fall. All or none are appended
-    /// @param nowMs wall time, for `segment.ms`
-    /// @throws IllegalArgumentException if they do not follow the log's end; nothing was appended
+    /// @param batches one or more complete batches, between position and limit, that
+    ///   `BatchValidator` has accepted. The first must start at or above the log end offset,
+    ///   offsets must increase, and epochs must not decrease.
+    /// @param nowMs the wall-clock time, for `segment.ms`
+    /// @throws IllegalArgumentException if the offsets or epochs are out of order
     public AppendResult appendReplicated(ByteBuffer batches, long nowMs) {
         return appendReplicated(List.of(batches), nowMs);
     }
 
-    /// Appends several pieces, each as in [#appendReplicated(ByteBuffer, long)] and following the
-    /// one before it, with one gathering write. All or none are appended.
+    /// Like [#appendReplicated(ByteBuffer, long)], for several consecutive buffers, with one
+    /// gathering write. Either all or none are appended.
     public AppendResult appendReplicated(List<ByteBuffer> buffers, long nowMs) {
         return counted(log.appendAsFollower(buffers, nowMs), nowMs);
     }
@@ -160,15 +169,15 @@ public final class PartitionLog implements AutoCloseable {
         return result;
     }
 
-    /// Bytes a second that were appended in the last minute. *Any thread.*
+    /// Returns the average append rate during the last minute, in bytes per second. Thread-safe.
     ///
-    /// @param nowMs wall time
+    /// @param nowMs the wall-clock time
     public long writtenBytesPerSecond(long nowMs) {
         return writes.bytesPerSecond(nowMs);
     }
 
-    /// Wall time of the last append; after a restart the time of the newest record, as the record
-    /// says. Empty for a log without records. *Any thread.*
+    /// Returns the wall-clock time of the last append. If there has been none since the log was
+    /// opened, returns the largest record timestamp, or empty if no record has one. Thread-safe.
     public OptionalLong lastWriteMs() {
         return writes.lastWriteMs().isPresent()
                 ? writes.lastWriteMs()
@@ -178,41 +187,42 @@ public final class PartitionLog implements AutoCloseable {
                         .max();
     }
 
-    /// Judges a sequenced batch against all that is appended. Changes nothing; the leader asks
-    /// before it appends.
+    /// Checks the sequence numbers of an idempotent producer's batch against all appended batches.
+    /// Does not change any state. The leader calls this before it appends the batch.
     ///
-    /// @param nowMs wall time, milliseconds since the Unix epoch
+    /// @param nowMs the wall-clock time, in milliseconds since the Unix epoch
     public SequenceCheck checkSequence(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         return log.producers().check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
     }
 
-    /// First offset that is kept. *Any thread.*
+    /// Returns the first offset that can be read. Thread-safe.
     public long logStartOffset() {
         return startState.offset();
     }
 
-    /// Exclusive end of what was appended. *Any thread.*
+    /// Returns the offset after the last appended record. Thread-safe.
     public long logEndOffset() {
         return log.endOffset();
     }
 
-    /// Exclusive end of what completed flushes prove. *Any thread.*
+    /// Returns the durable end offset: all records below it are known to be on stable storage.
+    /// Thread-safe.
     public long durableEndOffset() {
         return log.durableEndOffset();
     }
 
-    /// Bytes of batches above the last completed flush.
+    /// Returns the size in bytes of the batches appended since the last completed flush.
     public long unflushedBytes() {
         return log.segments().dirty().stream().mapToLong(LogSegment::unflushedBytes).sum();
     }
 
-    /// Bytes of all batches kept, prepared space not counted. *Any thread.*
+    /// Returns the total size of all batches in bytes, excluding preallocated space. Thread-safe.
     public long sizeBytes() {
         return log.segments().all().stream().mapToLong(LogSegment::sizeBytes).sum();
     }
 
-    /// All segments, lowest first. *Any thread.*
+    /// Returns all segments in offset order. Thread-safe.
     public List<SegmentInfo> segments() {
         return log.segments().all().stream()
                 .map(
@@ -227,49 +237,52 @@ public final class PartitionLog implements AutoCloseable {
                 .toList();
     }
 
-    /// Epoch of the last batch; -1 for a log that never had one. *Any thread.*
+    /// Returns the latest epoch in the leader epoch history, or -1 if the history is empty.
+    /// Thread-safe.
     public int latestEpoch() {
         return log.epochs().latestEpoch().orElse(-1);
     }
 
-    /// Which epoch wrote which offsets. *Any thread.*
+    /// Returns the leader epoch history. Thread-safe.
     public LeaderEpochHistory epochs() {
         return log.epochs();
     }
 
-    /// What is known of the producers. On the log's turn, read-only.
+    /// Returns the producer state at the log end. The caller must not modify it.
     public ProducerStates producers() {
         return log.producers();
     }
 
-    /// The producer states at the log start, as [ProducerStates#encodeSnapshot] gives them. On the
-    /// log's turn.
+    /// Returns the producer state at the log start offset, encoded by
+    /// [ProducerStates#encodeSnapshot].
     public byte[] producersAtStart() {
         return startState.producerSnapshot().clone();
     }
 
-    /// Starts a flush: captures files, end and generation. Does not touch the disk.
+    /// Begins a flush of everything that has been appended so far. Performs no I/O.
     ///
-    /// @return empty if everything is durable, if a ticket of this generation is not complete, or
-    ///   if the log failed or was closed
+    /// @return empty if everything is durable, a flush that no truncation or reset has superseded
+    ///   is in flight, or the log is not writable
     public Optional<FlushTicket> beginFlush() {
         return log.beginFlush();
     }
 
-    /// Takes the result of a ticket whose `run` has returned. On the log's turn. Only this moves
-    /// [#durableEndOffset] up.
+    /// Applies the result of a flush whose `run` has returned. Apart from [#resetTo] and [#close],
+    /// only this method raises [#durableEndOffset].
     ///
-    /// @throws IllegalStateException if it has not run, or was completed before
+    /// @throws IllegalStateException if the flush has not run, or was already completed
     public FlushResult complete(FlushTicket ticket) {
         return log.completeFlush(ticket);
     }
 
-    /// Where the log may begin by its retention, and by what was deleted. Removes nothing.
+    /// Returns the offset to which retention and deleted records allow the log start to advance, in
+    /// whole segments. Does not delete anything.
     ///
-    /// @param deletedEndOffset exclusive end of what somebody had deleted; only whole segments go
-    /// @param limitOffset exclusive: what lies above it is kept in any case
-    /// @param nowMs wall time
-    /// @return at or above the log start offset
+    /// @param deletedEndOffset the exclusive end of the records that `DeleteRecords` has deleted
+    /// @param limitOffset the highest offset to which retention may advance the start; records at
+    ///   and above it are always kept
+    /// @param nowMs the wall-clock time
+    /// @return an offset at or above the log start offset
     public long retentionStartOffset(long deletedEndOffset, long limitOffset, long nowMs) {
         long expiredEnd = Math.max(deletedEndOffset, cleaner.expiredEndWithoutTimestamps(nowMs));
         return Math.max(
@@ -277,33 +290,36 @@ public final class PartitionLog implements AutoCloseable {
                 log.config().retention().startOffset(segments(), expiredEnd, limitOffset, nowMs));
     }
 
-    /// Shows nothing below an offset any more. Not durable, and nothing is removed: for that
-    /// [#beginLogStartCheckpoint].
+    /// Advances the log start offset in memory, which hides the records below it from readers. Use
+    /// [#beginLogStartCheckpoint] to make the change durable and allow segments to be deleted.
     ///
-    /// @param offset at most the log end; at or below the log start nothing happens
+    /// @param offset at most the log end offset; has no effect if it is at or below the log start
+    ///   offset
     public void advanceLogStart(long offset) {
         startState.advanceTo(offset, log.endOffset(), log.producers());
     }
 
-    /// Starts to write the log start down, so that a restart keeps it and files may go. Does not
-    /// touch the disk.
+    /// Returns a task that persists the log start offset, so that it survives a restart and the
+    /// segments below it can be deleted. Performs no I/O.
     ///
-    /// @return empty if it is written down, or if the log failed, was closed, or is being cut
+    /// @return empty if the offset is already checkpointed, or the log has failed, is closed or has
+    ///   an incomplete truncation
     public Optional<LogStartCheckpoint> beginLogStartCheckpoint() {
         return log.beginStartOffsetCheckpoint();
     }
 
-    /// Takes the result of a record whose `run` has returned. On the log's turn.
+    /// Applies the result of a checkpoint task whose `run` has returned.
     ///
-    /// @return the log start as it is written down now
+    /// @return the checkpointed log start offset
     public long complete(LogStartCheckpoint checkpoint) {
         return startState.completeCheckpoint(checkpoint);
     }
 
-    /// Removes some of the segments that lie wholly below the written-down log start, oldest first;
-    /// their files go once the last reader has. Renames files, and waits for nothing else.
+    /// Deletes a limited number of the segments that lie entirely below the checkpointed log start
+    /// offset, oldest first. This only renames their files, which are deleted after the last reader
+    /// has released them.
     ///
-    /// @return whether there are more
+    /// @return whether more segments can be deleted
     public boolean deleteExpiredSegments() {
         return cleaner.removeExpiredSegments();
     }
@@ -311,22 +327,25 @@ public final class PartitionLog implements AutoCloseable {
     /// Seals the active segment if its first append is older than `max.compaction.lag.ms`, so that
     /// it can be compacted although no append rolls it. The next append starts a new segment.
     ///
-    /// @param nowMs wall time
+    /// @param nowMs the wall-clock time
     /// @return whether it was sealed; it can then be compacted after the next flush
     public boolean sealForCompaction(long nowMs) {
         return cleaner.sealIfOverdue(nowMs);
     }
 
-    /// Begins to compact the log, if its topic asks for it and half of what a pass would read is
-    /// new or `max.compaction.lag.ms` has passed. Does not touch the disk.
+    /// Begins a compaction if the topic is compacted and either half of the compactable bytes are
+    /// dirty or `max.compaction.lag.ms` has passed. Performs no I/O.
     ///
-    /// @param limitOffset exclusive: only what lies wholly below it. At most the high watermark
-    /// @param nowMs wall time
-    /// @param mayRemoveTombstones whether deletions may go that were there for their time: every
-    ///   replica has them. One that has not, and still has what they deleted, would bring it back
-    /// @param mayBegin asked only when a pass is due
-    /// @param throttle told of bytes that were read, and may wait to hold the pass back
-    /// @return a pass, to be run elsewhere and then completed, again and again until it is over
+    /// @param limitOffset only segments entirely below this offset are compacted; at most the high
+    ///   watermark
+    /// @param nowMs the wall-clock time
+    /// @param mayRemoveTombstones whether expired tombstones may be removed, which requires that
+    ///   every replica has them. A replica that has the deleted record but not its tombstone would
+    ///   bring the record back.
+    /// @param mayBegin decides whether to start; called only when a compaction is due
+    /// @param throttle receives the number of bytes read, and may block to limit the rate
+    /// @return a task to run on another thread and then pass to [#complete(CompactionTask)],
+    ///   repeatedly until that returns `false`; empty if no compaction begins
     public Optional<CompactionTask> beginCompaction(
             long limitOffset,
             long nowMs,
@@ -336,54 +355,61 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.beginCompaction(limitOffset, nowMs, mayRemoveTombstones, mayBegin, throttle);
     }
 
-    /// Takes what a pass has made ready. On the log's turn; waits for nothing but renamings.
+    /// Installs the segment that a compaction task has prepared, if any. The only disk operations
+    /// that this waits for are renames.
     ///
-    /// @return whether it is to be run again
+    /// @return whether the task must be run again
     public boolean complete(CompactionTask run) {
         return cleaner.completeCompactionStep(run);
     }
 
-    /// Drops everything at and above an offset, by sealing: no byte is overwritten, files above the
-    /// cut are renamed away, the next append opens a segment whose base is the cut. Durable on
-    /// return; flushes begun before prove nothing any more. May fall behind the offset where that
-    /// lies inside a batch, because batches go as a whole.
+    /// Removes all records at and above `offset`. Durable on return; flushes that began earlier are
+    /// superseded.
     ///
-    /// @param offset at or above the log start offset; at or above the end nothing happens
-    /// @return the new log end offset, exclusive: at most the offset asked for
-    /// @throws LogException.DiskFullException as [LogException.ResourcesExhaustedException]: the
-    ///   cut is not finished, and nothing but another attempt at it is taken
+    /// No bytes are overwritten: the segment that contains the offset is sealed, later segments are
+    /// renamed for deletion, and the next append starts a new segment. A batch that contains the
+    /// offset is removed as a whole.
+    ///
+    /// @param offset at or above the log start offset; has no effect if it is at or above the log
+    ///   end offset
+    /// @return the new log end offset, which is at most `offset`
+    /// @throws LogException.DiskFullException if the truncation is incomplete because the disk is
+    ///   full. The log then accepts no other change until the call has been retried. The same
+    ///   applies to [LogException.ResourcesExhaustedException].
     public long truncateTo(long offset) {
         return log.truncateTo(offset);
     }
 
-    /// Empties the log and begins it anew, as a follower does whose leader has nothing of what it
-    /// holds. Durable on return, with epochs and producers; flushes begun before prove nothing.
-    /// Fails as [#truncateTo].
+    /// Deletes all records and restarts the log at `startOffset`. A follower does this when its log
+    /// does not overlap with the leader's. Durable on return, including the epochs and the producer
+    /// state; flushes that began earlier are superseded. Fails like [#truncateTo].
     ///
-    /// @param startOffset first offset of the log, and its end
-    /// @param history epochs up to there, from the leader
-    /// @param states producer states at that offset, from the leader
+    /// @param startOffset the new log start offset and log end offset
+    /// @param history the leader's epoch history up to that offset
+    /// @param states the leader's producer state at that offset
     public void resetTo(long startOffset, LeaderEpochHistory history, ProducerStates states) {
         log.resetTo(startOffset, history, states);
     }
 
-    /// Whether a truncation or a reset found no room, or no file to open, and has to be called
-    /// again. What the log says of its ends means nothing meanwhile. On the log's turn.
+    /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be
+    /// retried. Until then, the log's start and end offsets are not reliable.
     public boolean isTruncationIncomplete() {
         return lifecycle.pendingOperation() != LogLifecycle.PendingOperation.NONE;
     }
 
-    /// Reads whole batches, the first one even where it is larger than asked for. *Any thread.*
+    /// Reads complete batches. The first batch is returned even if it exceeds `maxBytes`.
+    /// Thread-safe.
     ///
-    /// @param offset where to begin: the batch that holds it is the first one returned
-    /// @param maxBytes most bytes returned, except for the first batch
-    /// @param endOffsetLimit exclusive: no batch that reaches above it is returned. The caller's
-    ///   high watermark, or [#logEndOffset] for a replica
-    /// @param mayBlock whether the calling thread may wait for the disk; without, bytes that are
-    ///   not mapped are answered with [ReadResult.WouldBlock]
+    /// @param offset the offset to read from; the first batch returned is the one that contains it
+    /// @param maxBytes the maximum number of bytes, except for the first batch
+    /// @param endOffsetLimit the exclusive limit that no returned batch extends beyond: the high
+    ///   watermark for a consumer, or [#logEndOffset] for a follower
+    /// @param mayBlock whether the calling thread may block on disk I/O. If not, the result for
+    ///   data that is not memory-mapped is [ReadResult.WouldBlock].
     public ReadResult read(long offset, int maxBytes, long endOffsetLimit, boolean mayBlock) {
         lifecycle.requireOpen();
-        // The end first: the list that is read after it has what lies below.
+        // Read the end offset before the segment list, so that the list covers all offsets below
+        // it.
         var end = log.endOffset();
         var start = startState.offset();
         if (offset < start || offset > end) {
@@ -395,32 +421,33 @@ public final class PartitionLog implements AutoCloseable {
                 : reader.read(new SegmentReader.Request(offset, maxBytes, limit), mayBlock);
     }
 
-    /// The first batch whose largest timestamp is at or above a time. May wait for the disk. *Any
-    /// thread.*
+    /// Finds the first batch whose maximum timestamp is at or above `timestampMs`. Thread-safe; may
+    /// block on disk I/O.
     ///
-    /// @param timestampMs milliseconds since the Unix epoch
-    /// @param fromOffset batches that end at or below it are not looked at
-    /// @param endOffsetLimit exclusive; batches above it are not looked at
+    /// @param timestampMs the time in milliseconds since the Unix epoch
+    /// @param fromOffset batches that lie entirely below this offset are skipped
+    /// @param endOffsetLimit batches that extend beyond this exclusive limit are ignored
     public Optional<TimestampedOffset> offsetForTimestamp(
             long timestampMs, long fromOffset, long endOffsetLimit) {
         return reader.offsetForTimestamp(
                 timestampMs, fromOffset, Math.min(log.endOffset(), endOffsetLimit));
     }
 
-    /// Compares the log with what was written, and mends it.
+    /// Returns the scrubber, which detects and repairs corruption in this log.
     public LogScrub scrub() {
         return scrub;
     }
 
-    /// What is durable now counts as old from here on: who reads it gets it checked. *Any thread.*
+    /// Marks the data that is durable now as settled: it may be evicted from the page cache, so
+    /// reads verify its checksums from now on. Thread-safe.
     void settle() {
         log.segments().last().ifPresent(LogSegment::settle);
     }
 
     /// Checks that the segments' files are still on disk under their names, at the cost of one
-    /// `stat` for each. Thread-safe; waits for the disk.
+    /// `stat` for each. Thread-safe; blocks on disk I/O.
     ///
-    /// @return a file that another program has deleted, replaced or shortened
+    /// @return a file that another process has deleted, replaced or shortened
     public Optional<Path> findLostFile() {
         return lifecycle.failure().orElse(null) instanceof LogException.MissingFileException missing
                 ? Optional.of(missing.path())
@@ -430,11 +457,12 @@ public final class PartitionLog implements AutoCloseable {
                         .findFirst();
     }
 
-    /// Closes a log that has lost files, without flushing it. No turn and no ticket may run.
+    /// Closes a log that has lost files, without flushing it. No other call of the writer and no
+    /// flush may be running.
     ///
-    /// @return the task that writes the lost segments back from their file descriptors, as far as
-    ///   those are still open. It must be run once, before the log is opened again; it waits for
-    ///   the disk. If it throws, recovery refuses the log unless the log is complete after all
+    /// @return a task that restores the lost segments from their file descriptors, if those are
+    ///   still open. It blocks on disk I/O and must be run once before the log is reopened. If it
+    ///   throws, recovery rejects the log unless the log turns out to be complete.
     public Runnable closeForRestore() {
         var all = log.segments().all().stream();
         var lost =
@@ -444,16 +472,18 @@ public final class PartitionLog implements AutoCloseable {
         return () -> log.restore(lost);
     }
 
-    /// Why the log takes no more appends, if it does not. *Any thread.*
+    /// Returns the error that failed the log permanently, if any. Thread-safe.
     public Optional<LogException> failure() {
         return lifecycle.failure();
     }
 
-    /// Flushes, seals the head, writes the producer snapshot, closes. Waits for the disk. After a
-    /// failure it only closes. No turn and no ticket may run.
+    /// Seals the active segment, flushes it with a producer snapshot, and closes the log. A log
+    /// that has failed is closed without a flush. Blocks on disk I/O. No other call of the writer
+    /// and no flush may be running.
     ///
-    /// @throws LogException if the last flush proved nothing; the log is closed all the same
-    /// @throws IllegalStateException if a cut is not finished; the log is closed all the same
+    /// @throws LogException if the final flush fails; the log is still closed
+    /// @throws IllegalStateException if a truncation or reset is incomplete; the log is still
+    ///   closed
     @Override
     public void close() {
         if (lifecycle.isClosed()) {
@@ -470,7 +500,7 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
-    /// Closes without flushing: after a failure, or before the files are deleted.
+    /// Closes the log without flushing it, after a failure or before its files are deleted.
     void closeWithoutFlush() {
         log.closeWithoutFlush();
     }

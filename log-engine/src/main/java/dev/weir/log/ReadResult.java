@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-/// What a read found. All cases are expected.
+/// The result of reading from a partition log: record batches, an offset out of range, or a signal
+/// that the read would block on disk I/O.
 public sealed interface ReadResult {
 
-    /// Whole batches, or none where nothing lies between the offset and the limit.
+    /// Complete batches. The slice is empty if there are none between the offset and the limit.
     ///
-    /// @param slice to be released by the receiver, exactly once
+    /// @param slice the batches, which the caller must release exactly once
     record Batches(LogSlice slice) implements ReadResult {}
 
-    /// The bytes are not known to be in memory: the caller must come again with `mayBlock`, on a
-    /// thread that may wait for the disk.
+    /// The data may not be in memory. The caller must retry with `mayBlock`, on a thread that may
+    /// block on disk I/O.
     record WouldBlock() implements ReadResult {}
 
-    /// No record has or will have this offset here.
+    /// The offset is below the log start offset or above the log end offset.
     ///
-    /// @param logStartOffset first offset that can be read
-    /// @param logEndOffset exclusive end
+    /// @param logStartOffset the first offset that can be read
+    /// @param logEndOffset the end of the log, exclusive
     record OutOfRange(long logStartOffset, long logEndOffset) implements ReadResult {}
 }

@@ -15,14 +15,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What opening a log yields: recovered segments, and producer states replayed over them.
+/// The state of a partition log after recovery: its segments and the producer state rebuilt from
+/// snapshots and batches.
 ///
-/// @param files the partition's
-/// @param outcome of recovery
-/// @param producers states at the log end
-/// @param startProducers states at the log start
-/// @param nowMs when
-/// @param report for the caller
+/// @param files the partition's files
+/// @param outcome the recovered segments, offsets and epochs
+/// @param producers the producer state at the log end offset
+/// @param startProducers the producer state at the log start offset
+/// @param nowMs the wall-clock time at which the log was opened
+/// @param report the summary for [PartitionLog#recoveryReport]
 record RecoveredLog(
         PartitionFiles files,
         LogRecovery.Result outcome,
@@ -41,12 +42,13 @@ record RecoveredLog(
             if (corruptOffset.isEmpty() || request.fullScanFromOffset() != Long.MAX_VALUE) {
                 throw e;
             }
-            // Recovery did not read there, and can tell most headers from what lies around them.
+            // The replay found corruption in a part that recovery had skipped. Retry with a full
+            // scan, which can repair most batch headers from the neighboring batches.
             return open(files, request.withFullScanFrom(corruptOffset.getAsLong()), nowMs);
         }
     }
 
-    /// The segment in which a batch cannot be told from the next.
+    /// Returns the base offset of the segment in which `failure` reports corruption, if it does.
     private static OptionalLong corruptSegmentOffset(Throwable failure) {
         return failure instanceof LogException.CorruptLogException corrupt
                 ? SegmentFileNames.offsetIn(
@@ -78,9 +80,11 @@ record RecoveredLog(
                 files, outcome, producers, producerStatesAt(files, start), nowMs, report);
     }
 
-    /// The producer states at an end, from the newest snapshot below it and the batches above that.
+    /// Rebuilds the producer state at `endOffset` from the newest snapshot at or below it and the
+    /// batches after that snapshot.
     ///
-    /// @param atStart states at the log start; changed
+    /// @param atStart the producer state at the log start offset, which may be modified and
+    ///   returned
     static ProducerStates rebuildProducerStates(
             PartitionFiles files,
             List<LogSegment> segments,
@@ -117,7 +121,8 @@ record RecoveredLog(
         return result;
     }
 
-    /// As they came with a reset or were written with a later start; none where there was neither.
+    /// Reads the producer snapshot that a reset or a checkpoint wrote at the log start offset.
+    /// Returns an empty state if there is none.
     private static ProducerStates producerStatesAt(PartitionFiles files, long logStartOffset) {
         var maxProducers = ProducerStates.DEFAULT_MAX_PRODUCERS;
         var stored =
@@ -127,7 +132,7 @@ record RecoveredLog(
         return stored.orElseGet(() -> new ProducerStates(maxProducers, logStartOffset));
     }
 
-    /// Tells the producer states of a batch that is in the log.
+    /// Applies a batch that is in the log to the producer state.
     static void updateProducerStates(ProducerStates producers, RecordBatch batch, long nowMs) {
         if (isSequenced(batch)) {
             producers.append(
@@ -145,7 +150,8 @@ record RecoveredLog(
         }
     }
 
-    /// Not of a batch that a disk has changed so that no producer can have sent it.
+    /// Returns whether the batch has valid producer fields. Corruption can leave values that no
+    /// producer can have sent.
     private static boolean isSequenced(RecordBatch batch) {
         return batch.producerId() >= 0
                 && batch.producerEpoch() >= 0

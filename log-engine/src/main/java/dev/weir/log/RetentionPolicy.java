@@ -5,40 +5,42 @@ import dev.weir.log.segment.SegmentInfo;
 
 import java.util.List;
 
-/// How long a log keeps what it holds. Segments go as a whole, oldest first.
+/// The time and size limits of a log's retention. Whole segments are deleted, oldest first.
 ///
-/// @param ageMs a segment may go once its newest record is older than this; `retention.ms`; -1:
-///   never
-/// @param bytes the oldest segment may go while what is left without it is at least this large;
-///   `retention.bytes`; -1: never
+/// @param ageMs a segment can be deleted once its newest record is older than this
+///   (`retention.ms`); -1 for no limit
+/// @param bytes the oldest segment can be deleted if the remaining segments are at least this large
+///   (`retention.bytes`); -1 for no limit
 public record RetentionPolicy(long ageMs, long bytes) {
 
-    /// Keeps everything.
+    /// Unlimited retention.
     public static final RetentionPolicy FOREVER = new RetentionPolicy(-1, -1);
 
-    /// Refuses what has no meaning.
+    /// Rejects values below -1 with an [IllegalArgumentException].
     public RetentionPolicy {
         if (ageMs < -1 || bytes < -1) {
-            throw new IllegalArgumentException("ageMs " + ageMs + ", bytes " + bytes);
+            throw new IllegalArgumentException(
+                    "retention limits must be at least -1: ageMs " + ageMs + ", bytes " + bytes);
         }
     }
 
-    /// Returns the leading segments that this retention would delete at the wall time `nowMs` if
+    /// Returns the leading segments that this policy would delete at the wall-clock time `nowMs` if
     /// all records were committed.
     ///
-    /// @param segments lowest first
+    /// @param segments the log's segments, in offset order
     public List<SegmentInfo> expiredSegments(List<SegmentInfo> segments, long nowMs) {
         long start = startOffset(segments, Long.MIN_VALUE, Long.MAX_VALUE, nowMs);
         return segments.stream().takeWhile(segment -> segment.endOffset() <= start).toList();
     }
 
-    /// Where a log may begin now. Decides only.
+    /// Returns the end offset of the last segment that can be deleted, or `Long.MIN_VALUE` if there
+    /// is none. Does not delete anything.
     ///
-    /// @param segments lowest first
-    /// @param deletedEndOffset exclusive end of what somebody had deleted, however young it is
-    /// @param limitOffset exclusive: no segment that reaches above it may go
-    /// @param nowMs wall time
-    /// @return the end of the last segment that may go; `Long.MIN_VALUE` if none may
+    /// @param segments the log's segments, in offset order
+    /// @param deletedEndOffset the exclusive end of the records that can be deleted regardless of
+    ///   their age
+    /// @param limitOffset segments that extend beyond this exclusive limit are kept
+    /// @param nowMs the wall-clock time
     long startOffset(
             List<SegmentInfo> segments, long deletedEndOffset, long limitOffset, long nowMs) {
         var remainingBytes = segments.stream().mapToLong(SegmentInfo::sizeBytes).sum();
@@ -58,7 +60,8 @@ public record RetentionPolicy(long ageMs, long bytes) {
                 start = segment.endOffset();
             } else if (ageMs < 0 || segment.maxTimestampMs() >= 0) {
                 return start;
-            } // Else none of its records has a time: it goes with the first old one after it.
+            } // Otherwise the segment has no timestamps. It is deleted with the first expired
+            // segment after it.
         }
         return start;
     }

@@ -44,9 +44,9 @@ import java.util.Optional;
 ///
 /// The start offset belongs to [LogStartState]. Of the calls above, only [#resetTo] changes it.
 ///
-/// **Threading:** the log's writer calls all methods, except for the accessors that are marked
-/// thread-safe. Those read volatile fields, which only the writer assigns. The writer publishes a
-/// segment list before the end offset that needs it, so a reader must read the end offset first.
+/// The log's writer calls all methods, except for the accessors that are marked thread-safe. Those
+/// read volatile fields, which only the writer assigns. The writer publishes a segment list before
+/// the end offset that needs it, so a reader must read the end offset first.
 final class SegmentedLog {
 
     /// An active segment up to this size is quick to scan during recovery.
@@ -160,7 +160,7 @@ final class SegmentedLog {
         lifecycle.requireWritable();
         if (batches.isEmpty() || leaderEpoch < epochs.latestEpoch().orElse(0)) {
             throw new IllegalArgumentException(
-                    "%d batches of epoch %d after %d"
+                    "cannot append %d batches in leader epoch %d: there must be at least one batch, and the epoch must not be below the log's latest epoch %d"
                             .formatted(
                                     batches.size(), leaderEpoch, epochs.latestEpoch().orElse(-1)));
         }
@@ -186,7 +186,12 @@ final class SegmentedLog {
             for (var batch : RecordBatches.in(buffer)) {
                 if (batch.baseOffset() < nextOffset || batch.leaderEpoch() < epoch) {
                     throw new IllegalArgumentException(
-                            batch + " does not follow offset " + nextOffset + " of epoch " + epoch);
+                            "cannot append "
+                                    + batch
+                                    + ": expected a base offset of at least "
+                                    + nextOffset
+                                    + " and a leader epoch of at least "
+                                    + epoch);
                 }
                 requireSize(batch, batch.sizeBytes());
                 nextOffset = batch.nextOffset();
@@ -195,14 +200,19 @@ final class SegmentedLog {
             bytes = Math.addExact(bytes, buffer.remaining());
         }
         if (nextOffset == endOffset) {
-            throw new IllegalArgumentException("no batches");
+            throw new IllegalArgumentException("there are no batches to append");
         }
         return write(buffers.toArray(ByteBuffer[]::new), bytes, nextOffset, nowMs);
     }
 
     private static void requireSize(RecordBatch batch, int bytes) {
         if (batch.sizeBytes() != bytes || bytes > BufferedBatchReader.MAX_BATCH_BYTES) {
-            throw new IllegalArgumentException(batch + " in " + bytes + " bytes");
+            throw new IllegalArgumentException(
+                    "cannot append "
+                            + batch
+                            + ": it exceeds the maximum batch size or does not fill its buffer of "
+                            + bytes
+                            + " bytes");
         }
     }
 
@@ -304,7 +314,8 @@ final class SegmentedLog {
     /// Applies the result of a flush that has run.
     FlushResult completeFlush(FlushTicket ticket) {
         if (!(ticket instanceof LogFlush flush)) {
-            throw new IllegalArgumentException("a ticket from elsewhere");
+            throw new IllegalArgumentException(
+                    "the flush ticket was not created by a partition log");
         }
         var error = flush.finish();
         if (flush == flushInFlight) {
@@ -351,11 +362,15 @@ final class SegmentedLog {
     long truncateTo(long offset) {
         lifecycle.requireUsable();
         if (offset < start.offset()) {
-            throw new IllegalArgumentException(offset + " is below " + start.offset());
+            throw new IllegalArgumentException(
+                    "cannot truncate to offset "
+                            + offset
+                            + ", which is below the log start offset "
+                            + start.offset());
         }
         var pending = lifecycle.pendingOperation();
         if (pending == PendingOperation.RESET) {
-            throw new IllegalStateException("a truncation in a reset");
+            throw new IllegalStateException("cannot truncate the log while a reset is incomplete");
         }
         if (offset >= endOffset && pending == PendingOperation.NONE) {
             return endOffset;
@@ -436,7 +451,11 @@ final class SegmentedLog {
         lifecycle.requireUsable();
         if (newProducers.mapEndOffset() != startOffset
                 || !newEpochs.truncateFromEnd(startOffset + 1).equals(newEpochs)) {
-            throw new IllegalArgumentException("state of another offset than " + startOffset);
+            throw new IllegalArgumentException(
+                    "cannot reset the log to offset "
+                            + startOffset
+                            + ": the producer state or the epoch history is for a different"
+                            + " offset");
         }
         try {
             reset(startOffset, newEpochs, newProducers);
@@ -558,7 +577,9 @@ final class SegmentedLog {
             }
             case FlushResult.Rejected(var cause) -> throw cause;
             case FlushResult.Failed(var cause) -> throw cause;
-            case FlushResult.Superseded _ -> throw new IllegalStateException("cut while it closed");
+            case FlushResult.Superseded _ ->
+                    throw new IllegalStateException(
+                            "the log was truncated while it was being closed");
         }
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-/// Where a time lookup landed.
+/// The result of looking up an offset by timestamp: the first batch whose maximum timestamp is at
+/// or above the requested time.
 ///
-/// @param offset base offset of the first batch whose largest timestamp is at or above the time
-///   asked for; the record itself is in this batch or, where the batch is compressed, to be found
-///   by its reader
-/// @param timestampMs that batch's largest timestamp
-/// @param leaderEpoch that batch's epoch
+/// @param offset the base offset of the batch; the caller must read the batch to find the exact
+///   record
+/// @param timestampMs the maximum timestamp of the batch
+/// @param leaderEpoch the leader epoch of the batch
 public record TimestampedOffset(long offset, long timestampMs, int leaderEpoch) {}

@@ -3,16 +3,16 @@ package dev.weir.log;
 
 import java.util.OptionalLong;
 
-/// How much a log was given in the last minute, and when the last of it came.
+/// Measures a log's append rate during the last minute, and the time of its last append.
 ///
-/// **Threading:** one writer; read by any thread, which may miss what is added at that moment.
+/// There must be a single writer. Any thread may read, but may miss a concurrent update.
 final class WriteRateMeter {
 
     private static final int SLOTS = 6;
     private static final long SLOT_MS = 10_000;
 
-    /// Ten seconds each, counted since 1970, and the bytes that came in them. Published by
-    /// [#lastWriteMs].
+    /// For each slot, its 10-second interval since the Unix epoch and the bytes appended in that
+    /// interval. Published by the write to [#lastWriteMs].
     private final long[] slots = new long[SLOTS];
 
     private final long[] bytes = new long[SLOTS];
@@ -30,7 +30,7 @@ final class WriteRateMeter {
         lastWriteMs = nowMs;
     }
 
-    /// Bytes a second in the last minute.
+    /// Returns the average number of bytes per second during the last minute.
     long bytesPerSecond(long nowMs) {
         var slot = nowMs / SLOT_MS;
         var sum = 0L;
@@ -42,7 +42,7 @@ final class WriteRateMeter {
         return sum * 1_000 / (SLOTS * SLOT_MS);
     }
 
-    /// When the last write came, in wall time.
+    /// Returns the wall-clock time of the last append, or empty if there has been none.
     OptionalLong lastWriteMs() {
         return lastWriteMs == 0 ? OptionalLong.empty() : OptionalLong.of(lastWriteMs);
     }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/// One partition's log on disk: append, read, flush, truncate, recover.
+/// Stores the log of a partition on disk: appends, reads, flushes, truncation, retention and
+/// recovery.
 ///
-/// The public door of the module. A log's state belongs to one writer at a time; readers see
-/// published bounds. This package must not see networks, clusters, protobuf or a metrics library;
-/// it reaches storage only through [dev.weir.log.disk.Disk] and time only through arguments.
-/// [LogException] is here for the whole module, and depends on nothing else in it.
+/// [LogDirectory] represents one data directory, and [PartitionLog] one partition's log in it. They
+/// are the entry points of this module. A log has a single writer at a time; concurrent readers see
+/// only the offsets that the writer has published. Storage failures are thrown as [LogException],
+/// which the whole module uses and which depends on nothing else in it.
+///
+/// This package must not depend on networking, cluster metadata, protobuf or a metrics library. It
+/// accesses storage only through [dev.weir.log.disk.Disk] and receives the time as an argument.
 @NullMarked
 package dev.weir.log;
 

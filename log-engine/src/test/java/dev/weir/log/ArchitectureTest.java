@@ -10,9 +10,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
+/// Enforces the dependency rules of the log engine and its packages with ArchUnit.
 class ArchitectureTest {
 
-    /// What every package may use of the module's public one: values without dependencies.
+    /// The module's public package. Every other package may use its dependency-free value types.
     private static final String VALUES = "dev.weir.log";
 
     private static final JavaClasses CLASSES =
@@ -32,7 +33,9 @@ class ArchitectureTest {
                         "java..",
                         "org.jspecify.annotations",
                         "org.slf4j..")
-                .because("a log knows no network, no cluster, no protobuf and no metrics library")
+                .because(
+                        "the log must not depend on networking, cluster state, protobuf or a"
+                                + " metrics library")
                 .check(CLASSES);
     }
 
@@ -49,7 +52,7 @@ class ArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("java.nio.file.Files")
-                .because("whatever the simulated disk does not see, no crash test covers")
+                .because("crash tests cover only I/O that goes through the simulated disk")
                 .check(CLASSES);
     }
 
@@ -63,7 +66,7 @@ class ArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .resideInAPackage("java.time..")
-                .because("time is an argument")
+                .because("the current time is passed as an argument")
                 .check(CLASSES);
     }
 

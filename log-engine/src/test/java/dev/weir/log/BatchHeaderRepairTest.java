@@ -25,14 +25,15 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A process was killed, and before the next one came the disk changed a bit in the beginning of a
-/// batch, which no checksum covers: base offset, length, leader epoch, magic.
+/// Tests recovery from bit flips in the batch header fields that the CRC does not cover: base
+/// offset, length, leader epoch and magic. Most tests flip a bit on a simulated disk after a
+/// process crash and then reopen the log.
 class BatchHeaderRepairTest {
 
     private static final Path DIRECTORY = Path.of("/data");
     private static final int BATCHES = 12;
 
-    /// Below the recovery point of `flushed`.
+    /// The number of batches below the recovery point on the `flushed` disk.
     private static final int CHECKPOINTED_BATCHES = 4;
 
     private static final int BATCH_BYTES = LogFixture.batch("00", 2).remaining();
@@ -44,7 +45,7 @@ class BatchHeaderRepairTest {
     private SimulatedDisk checkpointed = liveDisk;
     private SimulatedDisk flushed = liveDisk;
 
-    /// Leaders change twice; the third one has begun to write just now.
+    /// Writes batches in three leader epochs. The last epoch has only two batches.
     @BeforeEach
     void simulateProcessCrash() {
         try (var directory = fixture.open();
@@ -94,12 +95,13 @@ class BatchHeaderRepairTest {
                 }
             }
         }
-        // The last two: which of them has changed, or to what, nobody can say.
+        // If the last two batches disagree on the epoch, recovery cannot determine the correct
+        // value.
         assertThat(rejected).isLessThanOrEqualTo(2 * Integer.SIZE);
     }
 
-    /// Whether the last batch may well have been written so: behind the gap of a compacted log, or
-    /// by the next leader. Nothing follows that says otherwise.
+    /// Returns whether flipping `bit` in the last batch could give a valid header: a base offset
+    /// after a compaction gap, or the epoch of a new leader. No later batch can contradict it.
     private static boolean isPlausible(int bit) {
         var at = bit / Byte.SIZE;
         return at < BATCH_LENGTH_POSITION || (at >= LEADER_EPOCH_POSITION && at < MAGIC_POSITION);
@@ -148,7 +150,8 @@ class BatchHeaderRepairTest {
         var disk = checkpointed.crashed(CrashPolicy.all());
         try (var directory = fixture.on(disk).open();
                 var log = LogFixture.log(directory)) {
-            // The last before the cut, so that no entry of the index lies between them.
+            // Corrupt the last batch before the truncation point, so that no index entry lies
+            // between them.
             flip(disk, 6 * BATCH_BYTES + BATCH_LENGTH_POSITION, 7);
 
             assertThat(log.truncateTo(14)).isEqualTo(14);
@@ -209,7 +212,8 @@ class BatchHeaderRepairTest {
                 var disk = new SimulatedDisk();
                 try (var directory = LogFixture.formatted(disk, DIRECTORY).open();
                         var log = LogFixture.log(directory)) {
-                    // The second producer's only batch is truncated, which needs a rebuild.
+                    // Truncating the second producer's only batch forces a rebuild of the producer
+                    // state.
                     for (int sequence = 0; sequence < 3; sequence++) {
                         log.append(LogFixture.batchOf(1, sequence, "a"), 0, 0);
                     }
@@ -233,7 +237,7 @@ class BatchHeaderRepairTest {
         var recovered = flushed.crashed(CrashPolicy.all());
         try (var directory = fixture.on(recovered).open();
                 var _ = LogFixture.log(directory)) {
-            // The sidecar says by now what there is; the recovery point is as low as it was.
+            // The sidecar now covers all batches, but the recovery point has not advanced.
             assertCorruptionTruncatesNothing(recovered.crashed(CrashPolicy.all()));
         }
     }
@@ -267,7 +271,7 @@ class BatchHeaderRepairTest {
         }
     }
 
-    /// Nothing follows in its file that says where it ends; the next file does.
+    /// No later batch in the segment shows the correct offset, so the repair uses the next segment.
     @Test
     void repairsBaseOffsetOfSingleBatchSegment() {
         var disk = new SimulatedDisk();
@@ -275,7 +279,7 @@ class BatchHeaderRepairTest {
         List<ByteBuffer> all;
         try (var directory = segments.open();
                 var log = LogFixture.log(directory)) {
-            // Each fills a file.
+            // Each batch fills a segment.
             for (var text : List.of("a", "b", "c")) {
                 log.append(LogFixture.batch(text.repeat(1_500), 1), 0, 0);
             }
@@ -287,7 +291,7 @@ class BatchHeaderRepairTest {
             var changed = disk.crashed(CrashPolicy.all());
             var file =
                     segments.partitionPath().resolve(SegmentFileNames.of(1, SegmentFileNames.LOG));
-            // Else the file would not be read.
+            // Recovery scans the segment only if its sidecar is missing.
             changed.delete(file.resolveSibling(SegmentFileNames.of(1, SegmentFileNames.SIDECAR)));
             assertThat(changed.corrupt(file, bit / Byte.SIZE, 1 << bit % Byte.SIZE)).isTrue();
             try (var directory = segments.on(changed).open();
@@ -297,8 +301,8 @@ class BatchHeaderRepairTest {
         }
     }
 
-    /// The recovery point is written now and then; that a file was sealed is written with its
-    /// flush.
+    /// The recovery point is written only periodically, but the sealing of a segment is persisted
+    /// with its flush.
     @Test
     void sealedSegmentCorruptionIsNotTreatedAsTornTail() {
         var disk = new SimulatedDisk();
@@ -317,7 +321,7 @@ class BatchHeaderRepairTest {
 
             assertThatThrownBy(() -> LogFixture.log(segments.on(changed).open()))
                     .isInstanceOf(LogException.CorruptLogException.class)
-                    .hasMessageContaining("DURABLE_BYTES_DAMAGED");
+                    .hasMessageContaining("DURABLE_BYTES_CORRUPT");
         }
     }
 
@@ -326,7 +330,7 @@ class BatchHeaderRepairTest {
         var disk = flipped(checkpointed, 3, MAGIC_POSITION * Byte.SIZE);
 
         assertThat(recoverAndRead(disk)).isEqualTo(written);
-        // A power loss right after takes nothing of it.
+        // The repair survives an immediate power loss.
         var after = disk.crashed(CrashPolicy.none());
 
         try (var file = after.open(segment());

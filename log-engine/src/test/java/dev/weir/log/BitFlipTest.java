@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// One bit of one file of a log that was closed in good order is flipped. Whichever it is, the log
-/// is whole, or somebody says that it is not: never a wrong record, never a silent hole.
+/// Flips one random bit in one file of a cleanly closed log. The log must either be intact or
+/// report corruption; it must never return a wrong record or silently skip one.
 class BitFlipTest {
 
     private static final int FLIPS = 800;
@@ -48,7 +48,7 @@ class BitFlipTest {
             verify(corrupt, expectation.start(), expectation.allowed(), description);
         }
         System.out.printf(
-                "flipped bits: %d openings refused, %d batches found, %d harmless%n",
+                "flipped bits: %d rejected at open, %d detected on read, %d harmless%n",
                 rejectedOpens, corruptBatches, harmless);
         assertThat(rejectedOpens).isPositive();
         assertThat(corruptBatches).isPositive();

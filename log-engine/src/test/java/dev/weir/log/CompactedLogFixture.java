@@ -18,7 +18,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// A compacted log of named values, and what it has to give back.
+/// A compacted log with string keys and values, together with the latest value expected for each
+/// key.
 final class CompactedLogFixture {
 
     static final long TOMBSTONE_MS = 1_000;
@@ -35,7 +36,7 @@ final class CompactedLogFixture {
     final PartitionLog log;
     int leaderEpoch;
 
-    /// By key, `null` for a deleted one.
+    /// The latest value of each key, or `null` if the key was deleted.
     final Map<String, @Nullable String> latestValues = new HashMap<>();
 
     CompactedLogFixture(LogDirectory directory) {
@@ -46,7 +47,7 @@ final class CompactedLogFixture {
         put(new RecordBatchBuilder(Compression.NONE, 1 << 20), key, value);
     }
 
-    /// As an idempotent producer does.
+    /// Appends a record with a producer ID and a sequence number.
     void putIdempotent(long producerId, int sequence, String key, String value) {
         var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
         put(builder.producer(producerId, (short) 0, sequence), key, value);
@@ -71,9 +72,9 @@ final class CompactedLogFixture {
                         });
     }
 
-    /// A whole pass.
+    /// Runs a complete compaction pass.
     ///
-    /// @return records that went; -1 if none was due
+    /// @return the number of records removed, or -1 if no compaction was due
     long compact(long nowMs) {
         var run =
                 log.beginCompaction(log.durableEndOffset(), nowMs, true, () -> true, _ -> {})
@@ -96,7 +97,7 @@ final class CompactedLogFixture {
                         });
     }
 
-    /// Every record, from the start on, as a reader gets them.
+    /// Reads all records from the log start offset, in order.
     static List<Map.Entry<String, @Nullable String>> records(PartitionLog log) {
         var records = new ArrayList<Map.Entry<String, @Nullable String>>();
         for (var offset = log.logStartOffset(); offset < log.logEndOffset(); ) {
@@ -111,7 +112,11 @@ final class CompactedLogFixture {
                 }
             }
             if (slice.nextOffset() <= offset) {
-                throw new AssertionError("nothing at " + offset + " of " + log.logEndOffset());
+                throw new AssertionError(
+                        "no records at offset "
+                                + offset
+                                + ", log end offset is "
+                                + log.logEndOffset());
             }
             offset = slice.nextOffset();
             slice.release();
@@ -123,7 +128,7 @@ final class CompactedLogFixture {
         return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /// What a reader who applies every record in order ends with.
+    /// Returns the key-value state that results from applying all records in order.
     static Map<String, String> materialize(PartitionLog log) {
         var materialize = new LinkedHashMap<String, String>();
         for (var record : records(log)) {
@@ -136,7 +141,7 @@ final class CompactedLogFixture {
         return materialize;
     }
 
-    /// What that must be.
+    /// Returns the state that [#materialize] must produce.
     Map<String, String> expected() {
         var materialize = new HashMap<>(latestValues);
         materialize.values().removeIf(value -> value == null);

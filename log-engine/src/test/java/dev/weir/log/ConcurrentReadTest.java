@@ -22,7 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Readers beside the writer, with preparing, mapping, unmapping and deleting on other threads.
+/// Runs readers concurrently with the writer on a real disk, while background threads preallocate,
+/// map, unmap and delete segment files.
 class ConcurrentReadTest {
 
     private static final int BATCHES = 30_000;
@@ -92,7 +93,7 @@ class ConcurrentReadTest {
                     if (finished) {
                         return offset;
                     }
-                    Thread.yield(); // There are more threads than cores: the writer needs one.
+                    Thread.yield(); // There are more threads than cores; let the writer run.
                     continue;
                 }
                 var result = log.read(offset, 20_000, limit, mayBlock);
@@ -109,7 +110,7 @@ class ConcurrentReadTest {
             throw new AssertionError("at " + offset + ": " + result);
         }
         var expected = offset;
-        // A copy, because a CRC must not run over a mapping.
+        // Copy the bytes, because a CRC must not be computed over a memory mapping.
         var bytes = LogFixture.copy(slice.buffer());
         for (var batch : RecordBatches.in(bytes)) {
             assertThat(batch.baseOffset()).isEqualTo(expected);

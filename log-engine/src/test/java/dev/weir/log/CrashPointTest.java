@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Power is lost after every single disk operation of a scripted run. Whatever subset of unsynced
-/// sectors, sizes and directory entries survives, recovery finds all that was reported durable,
-/// nothing else than what was appended, and nothing that a completed cut removed; what it keeps
-/// stays, whenever power is lost again.
+/// Simulates a power loss after every disk operation of a seeded workload and checks recovery.
+///
+/// For any subset of unsynced sectors, file sizes and directory entries that survives, the
+/// recovered log must contain every record that was reported durable, only records that were
+/// appended, and no record removed by a completed truncation. The recovered records must survive
+/// any further power loss.
 class CrashPointTest {
 
     private static final int STEPS = 220;
@@ -46,19 +48,19 @@ class CrashPointTest {
         var large = crashAtEveryOperation(LogCrashWorkload.MANY_ENTRIES, 3);
         var unsynced = crashAtEveryOperation(LogCrashWorkload.UNSYNCED_SPACE, 1);
         assertThat(small.removals + alsoSmall.removals + unsynced.removals)
-                .as("removals from the start")
+                .as("log start advances and segment deletions")
                 .isGreaterThan(5);
         assertThat(small.truncationsAcrossSegments + alsoSmall.truncationsAcrossSegments)
-                .as("cuts across several segments")
+                .as("truncations across several segments")
                 .isGreaterThan(5);
         assertThat(small.truncationsAtSegmentBase + alsoSmall.truncationsAtSegmentBase)
-                .as("cuts at a segment's base")
+                .as("truncations at a segment's base offset")
                 .isGreaterThan(5);
         assertThat(large.truncationsInsideSegment)
-                .as("cuts inside a large segment")
+                .as("truncations inside a large segment")
                 .isGreaterThan(5);
         System.out.printf(
-                "crash points: %d disk operations, %d recoveries, %d crashes in a recovery%n",
+                "crash points: %d disk operations, %d recoveries, %d crashes during recovery%n",
                 operations, cases, secondCrashes);
     }
 
@@ -88,8 +90,8 @@ class CrashPointTest {
         return script;
     }
 
-    /// No byte of a segment is written twice, whatever happened in between: a reader or a socket
-    /// may still hold it.
+    /// Asserts that no byte of a segment file is ever written twice, because a reader or a socket
+    /// may still reference it.
     private static void assertNoOverwrite(DiskOperation operation, Map<Path, Long> ends) {
         var path = operation.path();
         switch (operation.kind()) {
@@ -149,21 +151,21 @@ class CrashPointTest {
         var log = openLog(directory);
         var exact = check(log, expectation);
 
-        // All that was kept is durable when open returned.
+        // Everything that recovery kept must be durable when `open` returns.
         checkRecovered(crashed.crashed(CrashPolicy.none()), exact);
 
         appendAndCrash(crashed, log, exact, number);
     }
 
-    /// Where everything survives, it is still unsynced: only the process died. Recovery has to sync
-    /// what it keeps.
+    /// Returns the disk after a crash. If the policy keeps everything, only the process crashes:
+    /// the data stays unsynced, and recovery must sync what it keeps.
     private static SimulatedDisk crash(SimulatedDisk disk, CrashPolicy policy) {
         return policy.equals(CrashPolicy.all()) ? disk.restarted() : disk.crashed(policy);
     }
 
-    /// Judges a recovered log.
+    /// Checks a recovered log against `expectation`.
     ///
-    /// @return what it holds, from now on for good
+    /// @return the exact contents of the log, which every later recovery must find
     private static Expectation check(PartitionLog log, Expectation expectation) {
         var start = log.logStartOffset();
         var recovered = LabeledRecords.readAll(log);
@@ -191,8 +193,9 @@ class CrashPointTest {
         }
     }
 
-    /// Each version of the log has a producer of its own, who numbers its records by offset: the
-    /// last one goes on at the end, and those whose records are all gone were never there.
+    /// Checks the recovered producer state. Each version of the log has its own producer, whose
+    /// sequence numbers equal the offsets. The last producer must continue at the log end offset,
+    /// and producers whose records were all truncated must be unknown.
     private static void checkSequences(
             PartitionLog log, List<Label> recovered, Expectation expected) {
         var end = (int) log.logEndOffset();
@@ -233,8 +236,8 @@ class CrashPointTest {
         directory.close();
     }
 
-    /// The recovered log takes appends of the same size where lost ones may lie; power is lost
-    /// again after the flush.
+    /// Appends batches of the same size at the positions where lost batches may remain, flushes,
+    /// and simulates another power loss.
     private void appendAndCrash(
             SimulatedDisk disk, PartitionLog log, Expectation exact, long number) {
         var model = LogModel.recovered(exact);
@@ -257,7 +260,7 @@ class CrashPointTest {
         check(openLog(again), model.expectation());
     }
 
-    /// Loses power again after each operation of the recovery itself.
+    /// Simulates a second power loss after each disk operation of the recovery itself.
     private void crashDuringRecovery(
             SimulatedDisk disk, CrashPolicy policy, Expectation expectation) {
         var crashed = crash(disk, policy);

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// An I/O error at every single disk operation of a scripted run: from then on nothing is
-/// acknowledged, and what was acknowledged before is there after a restart.
+/// Injects an I/O error at each disk operation of a seeded workload in turn. Nothing may be
+/// acknowledged after the error, and all records acknowledged before it must survive a restart.
 class DiskErrorTest {
 
     private static final long SEED = 5;
@@ -56,7 +56,7 @@ class DiskErrorTest {
         try {
             script = new LogCrashWorkload(disk, LogCrashWorkload.SMALL_SEGMENTS, SEED);
         } catch (LogException.DiskFailedException e) {
-            return; // Nothing had been acknowledged.
+            return; // Nothing has been acknowledged yet.
         }
         run(script);
         var context = "I/O error at " + hit[0];
@@ -92,7 +92,7 @@ class DiskErrorTest {
                 script.step();
             }
         } catch (LogException _) {
-            // What it does from now on is what is tested.
+            // Expected. The caller checks how the log behaves after the error.
         }
     }
 

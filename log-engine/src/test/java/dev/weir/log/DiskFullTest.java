@@ -13,8 +13,9 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The disk becomes full at many different places: an append says so and changes nothing, reads go
-/// on, and with new space the log goes on.
+/// Fills a simulated disk at many different capacities. The append that runs out of space must fail
+/// without changing the log, reads must keep working, and appends must resume when space is
+/// available.
 class DiskFullTest {
 
     private static final int FIRST_LIMIT = 500;

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Many logs get their first records at a time.
+/// Tests making the first records of many new logs durable with a single file system sync.
 class GroupFlushTest {
 
     private static final Path DATA = Path.of("/data");
@@ -93,7 +93,8 @@ class GroupFlushTest {
         assertThat(directory.failure()).isPresent();
     }
 
-    /// An error of theirs may have been told to somebody else before the volume was opened.
+    /// A write error of these logs may have been reported to another caller before the volume was
+    /// opened.
     @Test
     void logsOpenedBeforeVolumeFlushIndividually() {
         first.getFirst().append(LogFixture.batch("a", 1), 1, 0);

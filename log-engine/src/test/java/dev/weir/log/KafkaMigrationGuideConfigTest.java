@@ -18,11 +18,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// What `docs/from-kafka.md` says of Kafka's settings, by Kafka's own definitions, which only this
-/// module's tests have. What it says of Weir is run in `broker-node`.
+/// Checks the Kafka settings and defaults listed in `docs/getting-started/from-kafka.md` against
+/// Kafka's own definitions, which are available only to this module's tests. The page's statements
+/// about Weir are tested in `broker-node`.
 class KafkaMigrationGuideConfigTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "from-kafka.md");
+    private static final Path PAGE = Path.of("..", "docs", "getting-started", "from-kafka.md");
     private static final Pattern SETTING = Pattern.compile("`([a-z]+(?:\\.[a-z]+)*)`");
 
     private static final List<ConfigDef> DEFINITIONS =
@@ -33,7 +34,7 @@ class KafkaMigrationGuideConfigTest {
                     ConsumerConfig.configDef(),
                     AdminClientConfig.configDef());
 
-    /// The first cell of each row, with the whole row.
+    /// A table row: its first cell, which names the Kafka settings, and all of its cells.
     private record Row(String kafka, List<String> cells) {
 
         List<String> settings() {
@@ -55,7 +56,7 @@ class KafkaMigrationGuideConfigTest {
 
         assertThat(rows).hasSizeGreaterThan(60);
         for (var row : rows) {
-            boolean isRemoved = row.cells().toString().contains("Gone from Kafka");
+            boolean isRemoved = row.cells().toString().contains("Removed from Kafka");
             assertThat(row.settings())
                     .allSatisfy(
                             name ->
@@ -81,7 +82,8 @@ class KafkaMigrationGuideConfigTest {
                                         .contains(row.cells().get(1).replace("`", "").strip()));
     }
 
-    /// A name can be a broker's, a topic's and a client's setting, with a default for each.
+    /// Returns all defaults of `name`. Brokers, topics and clients can each define a setting of
+    /// that name.
     private static List<String> defaults(String name) {
         return DEFINITIONS.stream()
                 .flatMap(definition -> Stream.ofNullable(definition.configKeys().get(name)))

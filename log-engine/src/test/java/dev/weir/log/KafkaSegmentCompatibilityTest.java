@@ -21,7 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Kafka's own programs read what is stored here.
+/// Checks that Kafka's `DumpLogSegments` tool and client library can read Weir's segment files.
 class KafkaSegmentCompatibilityTest {
 
     @TempDir Path temporary;

@@ -15,8 +15,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/// Records that say where they belong. All have the same size, so that a stale copy lies exactly
-/// where the right one should, and all batches of one record have the same size too.
+/// Builds and reads test records whose values encode their expected offset and leader epoch.
+///
+/// All records have the same size, as do all single-record batches, so stale data on disk lines up
+/// exactly with the data that should replace it.
 final class LabeledRecords {
 
     static final short PRODUCER_EPOCH = 1;
@@ -28,11 +30,12 @@ final class LabeledRecords {
 
     private LabeledRecords() {}
 
-    /// What a record says.
+    /// The information encoded in a record's value.
     ///
-    /// @param offset it was appended at
-    /// @param leaderEpoch that appended it
-    /// @param version how often the log had been cut then: two records of one offset differ in it
+    /// @param offset the offset at which the record was appended
+    /// @param leaderEpoch the leader epoch in which the record was appended
+    /// @param version the number of truncations before the append; it distinguishes records with
+    ///   the same offset
     record Label(long offset, int leaderEpoch, int version) {
 
         private byte[] value() {
@@ -55,14 +58,15 @@ final class LabeledRecords {
                             Integer.parseInt(parts[1]),
                             Integer.parseInt(parts[2].substring(0, 8)));
             if (!Arrays.equals(value, label.value())) {
-                throw new AssertionError("bytes of " + label + " are not what was written");
+                throw new AssertionError("the value of " + label + " is corrupt");
             }
             return label;
         }
     }
 
-    /// One batch of these records, which follow each other; its sequences are its offsets, and its
-    /// producer is the version: after each cut another one writes.
+    /// Builds one batch from labels with consecutive offsets. The sequence numbers equal the
+    /// offsets, and the producer ID is the label's version, so a new producer writes after each
+    /// truncation.
     static ByteBuffer batch(List<Label> labels) {
         var builder = new RecordBatchBuilder(Compression.NONE, MAX_BATCH_BYTES);
         for (var label : labels) {
@@ -73,21 +77,24 @@ final class LabeledRecords {
         return builder.build();
     }
 
-    /// All that a log holds from its start to its end, read back, each record checked against its
-    /// batch.
+    /// Reads the labels of all records in the log and checks each against its offset and its
+    /// batch's CRC and leader epoch.
     static List<Label> readAll(PartitionLog log) {
         var labels = new ArrayList<Label>();
         var offset = log.logStartOffset();
         while (offset < log.logEndOffset()) {
             var result = log.read(offset, 1 << 13, log.logEndOffset(), true);
             if (!(result instanceof ReadResult.Batches(var slice))) {
-                throw new AssertionError("read at " + offset + " gave " + result);
+                throw new AssertionError("read at offset " + offset + " returned " + result);
             }
             for (var batch : RecordBatches.in(slice.buffer())) {
                 addAll(batch, labels);
             }
             if (slice.nextOffset() <= offset) {
-                throw new AssertionError("read at " + offset + " gave nothing below the end");
+                throw new AssertionError(
+                        "read at offset "
+                                + offset
+                                + " returned no records below the log end offset");
             }
             offset = slice.nextOffset();
             slice.release();
@@ -97,7 +104,7 @@ final class LabeledRecords {
 
     private static void addAll(RecordBatch batch, List<Label> labels) {
         if (batch.computeCrc() != batch.crc()) {
-            throw new CorruptBatchException("CRC of " + batch);
+            throw new CorruptBatchException("CRC mismatch in " + batch);
         }
         var reader = RecordReader.open(batch);
         while (reader.hasNext()) {

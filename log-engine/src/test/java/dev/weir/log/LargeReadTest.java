@@ -14,7 +14,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 
-/// Answers that are copied rather than lent from a mapping.
+/// Tests large reads, which are verified and copied into pooled buffers, or served from a memory
+/// mapping when the pool is exhausted.
 class LargeReadTest {
 
     private static final int LARGE = 1 << 20;
@@ -45,8 +46,8 @@ class LargeReadTest {
         return ((ReadResult.Batches) log.read(0, LARGE, log.logEndOffset(), mayBlock)).slice();
     }
 
-    /// Who may not wait for a disk is sent to somebody who may: to say where a damaged batch ends
-    /// takes a look at the file.
+    /// Asserts that a non-blocking read defers to a blocking one, which reports the corruption.
+    /// Finding the end of a corrupt batch requires reading the file.
     private void assertCorruptionDetected() {
         assertThat(log.read(0, LARGE, log.logEndOffset(), false))
                 .isInstanceOf(ReadResult.WouldBlock.class);

@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.SplittableRandom;
 
+/// Tests log compaction on a simulated disk: retained keys, compaction lags, tombstones, concurrent
+/// operations and crashes.
 class LogCompactionTest {
 
     private static final CrashPolicy[] POLICIES = {
@@ -45,7 +47,7 @@ class LogCompactionTest {
         assertThat(CompactedLogFixture.materialize(keyed.log)).isEqualTo(keyed.expected());
         assertThat(keyed.log.logEndOffset()).isEqualTo(end);
         assertThat(keyed.log.sizeBytes()).isLessThan(sizeBytes / 4);
-        assertThat(keyed.compact(5_000)).as("nothing new").isEqualTo(-1);
+        assertThat(keyed.compact(5_000)).as("no new records").isEqualTo(-1);
     }
 
     @Test
@@ -61,8 +63,8 @@ class LogCompactionTest {
         keyed.flush();
 
         assertThat(keyed.compact(5_000)).isEqualTo(1);
-        assertThat(keyed.log.sealForCompaction(50_000)).as("nothing new").isFalse();
-        assertThat(keyed.compact(50_000)).as("nothing new").isEqualTo(-1);
+        assertThat(keyed.log.sealForCompaction(50_000)).as("no new records").isFalse();
+        assertThat(keyed.compact(50_000)).as("no new records").isEqualTo(-1);
         keyed.put("b", "3");
         keyed.flush();
         for (var policy : POLICIES) {
@@ -225,8 +227,8 @@ class LogCompactionTest {
                 .containsAllEntriesOf(keyed.expected());
     }
 
-    /// Power is lost after each disk operation of a pass: what is left is a log with all its keys,
-    /// which can be compacted again.
+    /// Simulates a power loss after each disk operation of a compaction pass. The recovered log
+    /// must have all its keys, also after another compaction.
     @Test
     void crashAtAnyOperationLosesNoKey() {
         fill(150, 6, 1);

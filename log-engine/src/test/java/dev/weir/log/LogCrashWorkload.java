@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
-/// Drives one log through appends, flushes, rolls, epochs, cuts and restarts, drawn from a seed,
-/// and keeps a [LogModel] of it.
+/// Runs a seeded random sequence of appends, flushes, rolls, epoch changes, truncations and
+/// restarts on one log, and tracks the expected contents in a [LogModel].
 final class LogCrashWorkload {
 
     static final Path DIRECTORY = Path.of("/data");
@@ -29,13 +29,13 @@ final class LogCrashWorkload {
     static final UUID DIRECTORY_ID = new UUID(8, 8);
     static final long NOW_MS = LabeledRecords.TIMESTAMP_MS;
 
-    /// About eight batches of one record a segment; several steps of prepared space in each.
+    /// Segments of about eight single-record batches, each preallocated in several steps.
     static final LogConfig SMALL_SEGMENTS = new LogConfig(1800, 1L << 40, 400);
 
-    /// About seventy batches of one record a segment, and an index entry for each.
+    /// Segments of about seventy single-record batches, with an index entry for each batch.
     static final LogConfig MANY_ENTRIES = new LogConfig(15_000, 1L << 40, 1);
 
-    /// As [#SMALL_SEGMENTS]; nothing of the prepared space is durable before a flush of batches.
+    /// Like [#SMALL_SEGMENTS], but preallocated space is not durable until batches are flushed.
     static final LogConfig UNSYNCED_SPACE =
             new LogConfig(
                     1800, 1L << 40, 400, false, RetentionPolicy.FOREVER, CompactionConfig.OFF);
@@ -75,8 +75,7 @@ final class LogCrashWorkload {
         new LogDirectoryIdentity(new UUID(9, 9), 1, DIRECTORY_ID).writeTo(disk, DIRECTORY);
     }
 
-    /// Opens the directory. Everything in the background is done at once, and no two openings draw
-    /// the same nonces.
+    /// Opens the data directory. Background tasks run inline, and each call uses different nonces.
     static LogDirectory openDirectory(Disk disk) {
         var nonces = new SplittableRandom(openCount++);
         return LogDirectory.open(
@@ -131,7 +130,7 @@ final class LogCrashWorkload {
         rolls += result.rolled() ? 1 : 0;
     }
 
-    /// As a leader does, or as a follower does who was sent several batches in one piece.
+    /// Appends several batches in one call, randomly as a leader or as a follower.
     private void appendSeveral(int batchCount) {
         var batches = new ArrayList<ByteBuffer>();
         for (var i = 0; i < batchCount; i++) {
@@ -181,7 +180,8 @@ final class LogCrashWorkload {
             }
             case FlushResult.Failed(var cause) -> throw cause;
             case FlushResult.Rejected(var cause) -> throw cause;
-            case FlushResult.Superseded _ -> throw new AssertionError("nothing superseded it");
+            case FlushResult.Superseded _ ->
+                    throw new AssertionError("the flush was superseded without a truncation");
         }
     }
 
@@ -208,7 +208,8 @@ final class LogCrashWorkload {
                 });
     }
 
-    /// Begins the log anew, at, below or above where it was, as a leader orders.
+    /// Resets the log to an offset at, below or above its current end, as a follower does on the
+    /// leader's instruction.
     private void reset() {
         var offset = Math.max(1, model.end() - 20 + random.nextInt(40));
         var states = new ProducerStates(10, 0);
@@ -225,7 +226,7 @@ final class LogCrashWorkload {
         resets++;
     }
 
-    /// Lets the log begin at a later segment, as retention does.
+    /// Advances the log start offset to the base offset of a later segment, as retention does.
     private void advanceLogStart() {
         var bases =
                 log.segments().stream()
@@ -302,7 +303,7 @@ final class LogCrashWorkload {
 
     /// Appends one batch and flushes it.
     ///
-    /// @return whether the log says that it is durable
+    /// @return whether the log reported the batch as durable
     boolean tryAppendAndFlush() {
         var before = model.end();
         try {
@@ -316,12 +317,12 @@ final class LogCrashWorkload {
         }
     }
 
-    /// What the log holds, read back.
+    /// Reads the labels of all records in the log.
     List<LabeledRecords.Label> readAll() {
         return LabeledRecords.readAll(log);
     }
 
-    /// What the log reports as durable.
+    /// Returns the durable end offset that the log reports.
     long durableEnd() {
         return log.durableEndOffset();
     }

@@ -21,6 +21,8 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.UUID;
 
+/// Tests locking, partition listing, deletion, quarantine and recovery point checkpoints of a
+/// [LogDirectory] on a simulated disk.
 class LogDirectoryTest {
 
     private static final Path DATA = Path.of("/data");
@@ -119,7 +121,7 @@ class LogDirectoryTest {
         var background = new ArrayDeque<Runnable>();
         var directory = fixture.open(LogFixture.BUDGETS, background::add);
         var log = open(directory, 1);
-        // Two segments are begun and a third is asked for before the first one asked for is made.
+        // Create segments and request more preallocated files before the first request has run.
         while (log.segments().size() < 3 || log.segments().getLast().sizeBytes() < 1_500) {
             log.append(batch("v", 1), 0, 0);
         }

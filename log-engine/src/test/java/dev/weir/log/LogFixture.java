@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 
-/// A formatted data directory with small budgets, and batches to put into its logs.
+/// A formatted data directory with small resource limits, and helpers that build, flush and read
+/// batches.
 public final class LogFixture {
 
     static final UUID DIRECTORY_ID = new UUID(7, 7);
@@ -46,7 +47,8 @@ public final class LogFixture {
         return new LogFixture(disk, path, 1);
     }
 
-    /// The same directory on what a crash left.
+    /// Returns a fixture for the same directory on another disk, usually the result of a simulated
+    /// crash.
     public LogFixture on(Disk otherDisk) {
         return new LogFixture(otherDisk, path, nonce + 1_000);
     }
@@ -71,7 +73,7 @@ public final class LogFixture {
         return PartitionLog.open(directory, PARTITION, SMALL, 0);
     }
 
-    /// A batch of records `text-0`, `text-1`, …
+    /// Builds a batch of records with the values `text-0`, `text-1` and so on.
     public static ByteBuffer batch(String text, int records) {
         return batch(text, records, 1_000);
     }
@@ -81,7 +83,7 @@ public final class LogFixture {
         for (var i = 0; i < records; i++) {
             var value = (text + "-" + i).getBytes(StandardCharsets.UTF_8);
             if (!builder.tryAppend(timestampMs, (byte[]) null, value, List.of())) {
-                throw new IllegalStateException("too large");
+                throw new IllegalStateException("the records do not fit in a batch");
             }
         }
         return builder.build();
@@ -92,19 +94,20 @@ public final class LogFixture {
         builder.producer(producerId, (short) 0, baseSequence);
         var value = text.getBytes(StandardCharsets.UTF_8);
         if (!builder.tryAppend(1_000, (byte[]) null, value, List.of())) {
-            throw new IllegalStateException("too large");
+            throw new IllegalStateException("the record does not fit in a batch");
         }
         return builder.build();
     }
 
-    /// Flushes everything; the result of the only ticket.
+    /// Flushes the log synchronously. Fails if there is nothing to flush or a flush is in progress.
     public static FlushResult flush(PartitionLog log) {
         var ticket = log.beginFlush().orElseThrow();
         ticket.run();
         return log.complete(ticket);
     }
 
-    /// All batches from an offset to the log end, each copied.
+    /// Returns copies of all batches from offset `from` to the log end, reading up to `maxBytes` at
+    /// a time.
     public static List<ByteBuffer> batches(PartitionLog log, long from, int maxBytes) {
         var all = new ArrayList<ByteBuffer>();
         var offset = from;
@@ -114,7 +117,7 @@ public final class LogFixture {
                 throw new IllegalStateException("at " + offset + ": " + result);
             }
             if (slice.sizeBytes() == 0) {
-                throw new IllegalStateException("nothing at " + offset);
+                throw new IllegalStateException("no records at offset " + offset);
             }
             for (var batch : RecordBatches.in(slice.buffer())) {
                 all.add(copy(batch));

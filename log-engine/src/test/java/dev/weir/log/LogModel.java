@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What one log has been told, and what it has reported: enough to judge what a crash may leave.
+/// Tracks the operations applied to a log and the offsets it reported as durable, to determine
+/// which contents are valid after a crash.
 final class LogModel {
 
     private static final long NO_RESET = -1;
@@ -28,18 +29,20 @@ final class LogModel {
     private boolean producerKnown = true;
     private int leaderEpoch;
 
-    /// What a crash now may leave.
+    /// The valid states of the log after a crash at one point in time.
     ///
-    /// @param start offset of the first record
-    /// @param mandatoryEnd records below it were reported durable and not removed
-    /// @param allowed the log from its start; any of its prefixes that reaches the mandatory end
-    /// @param resetTo the log may also be empty and begin here; -1 if no reset is under way
-    /// @param versions how many versions of records there were
-    /// @param resetVersion the producer that the last reset told of; -1 for none
-    /// @param removedTo the log may also begin here; -1 if no removal is under way
-    /// @param removedVersions versions of records that were removed from the start: their producers
-    ///   may be known or not
-    /// @param producerKnown whether the producers' states belong to the log: not in a reset
+    /// @param start the log start offset
+    /// @param mandatoryEnd the offset below which records were reported durable and must survive
+    /// @param allowed the records from `start` on; any prefix that reaches `mandatoryEnd` is valid
+    /// @param resetTo the target of a reset in progress, or -1; an empty log at this offset is also
+    ///   valid
+    /// @param versions the number of record versions so far
+    /// @param resetVersion the producer ID in the state that the last reset installed, or -1
+    /// @param removedTo the target of a log start advance in progress, or -1; the log may also
+    ///   start here
+    /// @param removedVersions the versions of records deleted from the start of the log; their
+    ///   producers may or may not be known
+    /// @param producerKnown whether the producer state must match the log; false during a reset
     record Expectation(
             long start,
             long mandatoryEnd,
@@ -51,7 +54,7 @@ final class LogModel {
             Set<Integer> removedVersions,
             boolean producerKnown) {
 
-        /// The log as it was kept once, which must not change any more.
+        /// Returns an expectation that allows only the given recovered contents.
         Expectation exactly(long logStart, List<Label> recovered) {
             return new Expectation(
                     logStart,
@@ -65,7 +68,7 @@ final class LogModel {
                     producerKnown);
         }
 
-        /// Judges what a recovery kept.
+        /// Asserts that the recovered log is one of the valid states.
         void check(long logStart, List<Label> recovered) {
             if (resetTo != NO_RESET && logStart == resetTo && recovered.isEmpty()) {
                 return;
@@ -73,7 +76,7 @@ final class LogModel {
             var first = logStart == removedTo ? removedTo : start;
             assertThat(logStart).as("log start").isEqualTo(first);
             assertThat(first + recovered.size())
-                    .as("end of what was kept")
+                    .as("end offset of the recovered log")
                     .isBetween(mandatoryEnd, start + allowed.size());
             var skipped = (int) (first - start);
             assertThat(recovered).isEqualTo(allowed.subList(skipped, skipped + recovered.size()));
@@ -119,7 +122,7 @@ final class LogModel {
         leaderEpoch++;
     }
 
-    /// Notes a batch that is about to be appended.
+    /// Records a batch that is about to be appended and returns its labels.
     List<Label> beginAppend(int recordCount) {
         batchBases.add(end());
         var batch = new ArrayList<Label>();
@@ -131,7 +134,7 @@ final class LogModel {
         return batch;
     }
 
-    /// Forgets what an append that failed would have appended.
+    /// Discards the records of a failed append, from offset `end` on.
     void abortAppend(long end) {
         labels.subList((int) (end - start), labels.size()).clear();
         batchBases.tailSet(end).clear();
@@ -141,8 +144,8 @@ final class LogModel {
         durableEnd = end;
     }
 
-    /// Notes a cut that is about to be made, and says where the log will end: batches go as a
-    /// whole.
+    /// Records a truncation that is about to start. Returns the new log end offset, which is
+    /// rounded down to a batch boundary.
     long beginTruncation(long offset) {
         if (offset < end()) {
             pendingTruncation = batchBases.floor(offset);
@@ -162,7 +165,7 @@ final class LogModel {
         pendingTruncation = Long.MAX_VALUE;
     }
 
-    /// Notes that the log is about to be emptied and begun anew at an offset.
+    /// Records that the log is about to be emptied and restarted at `offset`.
     void beginReset(long offset) {
         pendingReset = offset;
     }
@@ -179,7 +182,7 @@ final class LogModel {
         leaderEpoch++;
     }
 
-    /// Notes that the log is about to begin at a later batch.
+    /// Records that the log start offset is about to advance to `offset`.
     void beginRemoval(long offset) {
         pendingRemoval = offset;
         var versions = new TreeSet<>(removedVersions);
@@ -194,7 +197,8 @@ final class LogModel {
         pendingRemoval = NO_RESET;
     }
 
-    /// A log that was recovered: what it kept is all there is, and durable.
+    /// Returns the model of a recovered log, which contains exactly the records of `exact`, all
+    /// durable.
     static LogModel recovered(Expectation exact) {
         var model = new LogModel();
         model.start = exact.start();

@@ -9,7 +9,8 @@ import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
 
-/// An opening that fails is tried again: it must not keep what it opened.
+/// Injects an I/O error at each disk operation of opening a log. A failed open is retried, so it
+/// must not leak open files.
 class LogOpenFailureTest {
 
     private static final long SEED = 7;

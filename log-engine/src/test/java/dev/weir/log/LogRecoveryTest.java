@@ -23,10 +23,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/// What opening makes of files that a crash, the disk or a person left.
+/// Tests log recovery on files that were changed by a crash, by disk corruption or by an operator.
 class LogRecoveryTest {
 
-    /// Of a batch, the second of its bytes.
+    /// The position of the second byte of a batch's length field.
     private static final int LENGTH_OFFSET = 9;
 
     private static final int BATCH_BYTES = batch("aa", 1).remaining();
@@ -50,7 +50,7 @@ class LogRecoveryTest {
         }
     }
 
-    /// A crash that keeps everything written, with an optional change to the files.
+    /// Simulates a crash that preserves everything written.
     private void crash() {
         disk = disk.crashed(CrashPolicy.all());
         fixture = fixture.on(disk);
@@ -79,7 +79,7 @@ class LogRecoveryTest {
         assertThat(log.logEndOffset()).isEqualTo(count);
         assertThat(log.durableEndOffset()).isEqualTo(count);
         assertThat(LogFixture.batches(log, 0, 10_000)).hasSize((int) count);
-        // And it goes on from there.
+        // The recovered log accepts appends.
         log.append(batch("on", 1), 9, 0);
         assertThat(LogFixture.batches(log, 0, 10_000)).hasSize((int) count + 1);
     }
@@ -87,12 +87,12 @@ class LogRecoveryTest {
     @Test
     void keepsUnflushedActiveSegmentAndMakesItDurable() {
         appendRecords(30);
-        // The process dies, the machine does not: nothing is lost, and nothing is durable.
+        // Simulate a process crash: no data is lost, but none is durable.
         directory.close();
         reopen();
-        assertThat(rules()).contains("WHOLE_HEAD");
+        assertThat(rules()).contains("INTACT_ACTIVE");
 
-        // A power loss right after recovery takes nothing of what it reported.
+        // The recovered records survive an immediate power loss.
         disk = disk.crashed(CrashPolicy.none());
         fixture = fixture.on(disk);
         reopen();
@@ -107,7 +107,7 @@ class LogRecoveryTest {
         overwrite(file(0, SegmentFileNames.LOG), 5L * BATCH_BYTES, new byte[] {1, 2, 3});
         reopen();
 
-        assertThat(rules()).containsExactly("CUT_TORN_TAIL");
+        assertThat(rules()).containsExactly("TRUNCATE_TORN_TAIL");
         expectRecords(5);
     }
 
@@ -120,7 +120,7 @@ class LogRecoveryTest {
         overwrite(file(0, SegmentFileNames.LOG), end * BATCH_BYTES, new byte[] {1, 2, 3});
         reopen();
 
-        assertThat(rules()).containsOnly("WHOLE_HEAD");
+        assertThat(rules()).containsOnly("INTACT_ACTIVE");
         expectRecords(60);
     }
 
@@ -131,7 +131,7 @@ class LogRecoveryTest {
         overwrite(file(0, SegmentFileNames.LOG), 4L * BATCH_BYTES - 1, (byte) 99);
         reopen();
 
-        assertThat(rules()).containsExactly("CUT_BAD_CRC");
+        assertThat(rules()).containsExactly("TRUNCATE_BAD_CRC");
         expectRecords(3);
     }
 
@@ -164,7 +164,7 @@ class LogRecoveryTest {
 
         assertThatThrownBy(this::reopen)
                 .isInstanceOf(LogException.CorruptLogException.class)
-                .hasMessageContaining("DURABLE_BYTES_DAMAGED");
+                .hasMessageContaining("DURABLE_BYTES_CORRUPT");
         assertThat(disk.list(fixture.partitionPath())).isEqualTo(before);
     }
 
@@ -201,10 +201,10 @@ class LogRecoveryTest {
                         RecoveryMode.DROP_UNVERIFIED,
                         0);
 
-        assertThat(rules()).containsExactly("DURABLE_BYTES_DAMAGED");
+        assertThat(rules()).containsExactly("DURABLE_BYTES_CORRUPT");
         expectRecords(2);
 
-        // The lower end is what later openings expect.
+        // The next recovery accepts the lower end offset.
         log.close();
         directory.close();
         reopen();
@@ -245,7 +245,7 @@ class LogRecoveryTest {
         disk.delete(file(0, SegmentFileNames.SIDECAR));
         reopen();
 
-        assertThat(rules()).contains("WHOLE_SIDECAR_REBUILT");
+        assertThat(rules()).contains("INTACT_SIDECAR_REBUILT");
         expectRecords(40);
     }
 
@@ -258,7 +258,7 @@ class LogRecoveryTest {
         overwrite(file(0, SegmentFileNames.SIDECAR), 20, (byte) 99);
         reopen();
 
-        assertThat(rules()).contains("WHOLE_SIDECAR_REBUILT");
+        assertThat(rules()).contains("INTACT_SIDECAR_REBUILT");
         expectRecords(40);
     }
 
@@ -294,15 +294,15 @@ class LogRecoveryTest {
         try (var sidecar = disk.create(file(0, SegmentFileNames.SIDECAR))) {
             sidecar.write(0, stale);
         }
-        // Other batches than those that the old one was about.
+        // Make the batches differ from those that the stale sidecar describes.
         overwriteEpochs();
         reopen();
 
-        assertThat(rules()).containsExactly("WHOLE_SIDECAR_REBUILT");
+        assertThat(rules()).containsExactly("INTACT_SIDECAR_REBUILT");
         expectRecords(9);
     }
 
-    // The leader epoch is outside the batch CRC, but not outside the sidecar's chain.
+    // The batch CRC does not cover the leader epoch, but the sidecar's chained checksum does.
     private void overwriteEpochs() {
         for (var i = 0; i < 9; i++) {
             overwrite(file(0, SegmentFileNames.LOG), (long) i * BATCH_BYTES + 15, (byte) 2);
@@ -323,13 +323,13 @@ class LogRecoveryTest {
         log.close();
         directory.close();
         crash();
-        // As if the batches of another time had been written there: valid, but not these.
+        // Change a leader epoch: the batch stays valid but no longer matches the sidecar.
         overwrite(file(0, SegmentFileNames.LOG), 3L * BATCH_BYTES + 15, (byte) 6);
         disk.delete(fixture.partitionPath().resolve("leader-epochs"));
 
         assertThatThrownBy(this::reopen)
                 .isInstanceOf(LogException.CorruptLogException.class)
-                .hasMessageContaining("DURABLE_BYTES_DAMAGED");
+                .hasMessageContaining("DURABLE_BYTES_CORRUPT");
     }
 
     @Test
@@ -350,7 +350,7 @@ class LogRecoveryTest {
         overwrite(file(0, SegmentFileNames.LOG), 3L * BATCH_BYTES + 7, (byte) 0);
         reopen();
 
-        assertThat(rules()).containsExactly("CUT_OFFSET_FALLS");
+        assertThat(rules()).containsExactly("TRUNCATE_OFFSET_DECREASED");
         expectRecords(3);
     }
 
@@ -362,7 +362,7 @@ class LogRecoveryTest {
         overwrite(file(0, SegmentFileNames.LOG), 2L * BATCH_BYTES - 1, (byte) 99);
         reopen();
 
-        assertThat(rules()).startsWith("CUT_BAD_CRC", "ABOVE_A_CUT");
+        assertThat(rules()).startsWith("TRUNCATE_BAD_CRC", "ABOVE_TRUNCATION");
         expectRecords(1);
     }
 
@@ -418,7 +418,8 @@ class LogRecoveryTest {
         LogFixture.flush(log);
         var before = LogFixture.batches(log, 0, 10_000);
         crash();
-        // Without its sidecar nothing but the next base says where the first segment was cut.
+        // Without the sidecar, only the next base offset shows where the first segment was
+        // truncated.
         disk.delete(file(0, SegmentFileNames.SIDECAR));
         reopen();
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
 
-/// What is taken away from a log's start.
+/// Tests advancing the log start offset and deleting the segments below it.
 class LogStartOffsetTest {
 
     private static final int BATCHES = 40;
@@ -44,7 +44,7 @@ class LogStartOffsetTest {
 
     private void deleteExpired() {
         while (log.deleteExpiredSegments()) {
-            // A few at a time.
+            // Each call deletes only a few segments.
         }
     }
 
@@ -62,7 +62,9 @@ class LogStartOffsetTest {
 
         log.advanceLogStart(start);
         deleteExpired();
-        assertThat(logFiles()).as("before it is written down").isEqualTo(segments.size());
+        assertThat(logFiles())
+                .as("before the log start offset is checkpointed")
+                .isEqualTo(segments.size());
         checkpointLogStart();
         deleteExpired();
 

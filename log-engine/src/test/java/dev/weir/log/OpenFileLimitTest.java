@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// Many more logs than files may be open.
+/// Tests a data directory with many more logs than the limit on open files.
 class OpenFileLimitTest {
 
     private static final int MAX_OPEN_FILES = 4;
@@ -65,7 +65,7 @@ class OpenFileLimitTest {
             try {
                 log.append(LogFixture.batch("x", 1), 1, 0);
             } catch (LogException.DiskFailedException _) {
-                // It has heard of it, too.
+                // The flush error can also surface in this append.
             }
         }
         disk.inject(_ -> new DiskFault.None());

@@ -25,7 +25,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A full disk and a broken one.
+/// Tests how a [PartitionLog] handles a full disk, I/O errors, exhausted file descriptors and
+/// corrupt batches.
 class PartitionLogFailureTest {
 
     private SimulatedDisk disk;
@@ -60,7 +61,8 @@ class PartitionLogFailureTest {
     @Test
     void resumesAppendsAfterSpaceIsFreedWithoutOverwriting() {
         var appended = fillTheDisk();
-        // What the refused write left behind the end is undefined, so nothing goes there any more.
+        // The bytes that the failed write left after the end are undefined, so the segment is
+        // sealed.
         assertThat(log.segments().getLast().sealed()).isTrue();
         disk.limitTo(Long.MAX_VALUE);
 
@@ -214,7 +216,7 @@ class PartitionLogFailureTest {
         assertThatThrownBy(() -> fixture.open())
                 .isInstanceOf(LogException.PreviousFailureException.class)
                 .hasMessageContaining("Input/output error")
-                .hasMessageContaining("removing " + marker);
+                .hasMessageContaining("remove " + marker);
         disk.delete(marker);
 
         try (var again = fixture.open()) {

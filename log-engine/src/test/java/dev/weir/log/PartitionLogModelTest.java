@@ -21,8 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Random operations on a log and on an array of batches: both must always hold the same, and after
-/// a crash the log must hold a beginning of the array that reaches at least to the durable end.
+/// Applies random operations to a log and to a list of batches as its model. Both must always have
+/// the same contents. After a crash, the log must hold a prefix of the model that reaches at least
+/// the durable end offset.
 class PartitionLogModelTest {
 
     private static final int STEPS = 400;
@@ -197,7 +198,8 @@ class PartitionLogModelTest {
             log = LogFixture.log(directory);
             durable = end;
             history.add("reopen " + log.recoveryReport());
-            // Where little is in the last segment, it is read rather than written about.
+            // A small last segment is scanned at startup instead of being recorded in its sidecar
+            // at close.
             assertThat(log.recoveryReport().scannedBytes())
                     .isLessThanOrEqualTo(2 * SegmentedLog.SMALL_SEGMENT_BYTES);
         }

@@ -30,6 +30,8 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
 
+/// Tests appending, rolling, flushing, truncating and reading a [PartitionLog], on both a simulated
+/// and a real disk.
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
 class PartitionLogTest {
@@ -114,7 +116,7 @@ class PartitionLogTest {
         assertThat(log.epochs().entries())
                 .containsExactly(
                         new LeaderEpochHistory.Entry(1, 5), new LeaderEpochHistory.Entry(2, 9));
-        // An offset in the gap is answered with what follows it.
+        // A read inside the gap returns the next batch.
         assertThat(read(7, 1000, 10).slice().baseOffset()).isEqualTo(9);
         assertThatThrownBy(() -> log.appendReplicated(both, 0))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -405,7 +407,7 @@ class PartitionLogTest {
 
         assertThat(read(0, 100_000, 7).slice().nextOffset()).isEqualTo(7);
         assertThat(read(7, 100_000, 7).slice().sizeBytes()).isZero();
-        // A batch that reaches above the limit is not given in part.
+        // A batch that extends beyond the limit is not returned in part.
         assertThat(read(20, 100_000, 25).slice().sizeBytes()).isZero();
         assertThat(read(22, 100_000, 30).slice().baseOffset()).isEqualTo(20);
     }

@@ -14,13 +14,14 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 import java.util.List;
 
+/// Tests which segments time-based and size-based retention delete.
 class RetentionPolicyTest {
 
     private static final long NONE = Long.MIN_VALUE;
     private static final long NO_LIMIT = 1_000;
 
-    /// Ten records and 100 bytes each; the newest records are 1,000, 2,000 and 3,000 ms old in
-    /// time.
+    /// Three segments of ten records and 100 bytes each, with maximum timestamps of 1,000, 2,000
+    /// and 3,000 ms.
     private static final List<SegmentInfo> SEGMENTS =
             List.of(segment(0, 1_000), segment(10, 2_000), segment(20, 3_000));
 

@@ -19,8 +19,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The disk becomes full at many different places of a truncation or reset: nothing else is taken
-/// until it was finished, and a crash in between leaves a log.
+/// Runs out of disk space at many different points of a truncation or reset. The log must reject
+/// writes until a retry completes the operation, and must be recoverable after a crash in between.
 class TruncationOnFullDiskTest {
 
     private static final long TRUNCATION_OFFSET = 7;
@@ -31,7 +31,7 @@ class TruncationOnFullDiskTest {
     private LogFixture fixture = LogFixture.formatted(disk, Path.of("/data"));
     private PartitionLog log = LogFixture.log(fixture.open());
 
-    /// Twelve records of two epochs in several segments, all durable.
+    /// Creates a new log with twelve durable records in two leader epochs.
     private void fill() {
         disk = new SimulatedDisk();
         fixture = LogFixture.formatted(disk, Path.of("/data"));
@@ -48,7 +48,10 @@ class TruncationOnFullDiskTest {
         return LogFixture.batches(log, log.logStartOffset(), 1 << 20);
     }
 
-    /// @return how often it found no room
+    /// Runs `truncation` with each disk capacity, retries it if the disk was full, and applies
+    /// `check` before and after a power loss.
+    ///
+    /// @return the number of runs that failed because the disk was full
     private int truncateAtEveryLimit(
             Consumer<PartitionLog> truncation, Consumer<PartitionLog> check) {
         var rejected = 0;

@@ -17,7 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The order in which a truncation touches the disk: whatever a crash leaves of it must be a log.
+/// Checks the order of a truncation's disk operations, which must leave a valid log after a crash
+/// at any point.
 class TruncationOrderTest {
 
     private final SimulatedDisk disk = new SimulatedDisk();

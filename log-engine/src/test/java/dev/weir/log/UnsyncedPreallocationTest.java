@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
 
-/// A log whose flushes nobody waits for prepares space all the same, and does not flush it.
+/// Checks that a log whose producers do not wait for flushes still preallocates space but does not
+/// flush it.
 class UnsyncedPreallocationTest {
 
     private static final LogConfig UNSYNCED =
@@ -78,7 +79,7 @@ class UnsyncedPreallocationTest {
             log.append(batch("some text", 1), 0, 0);
         }
 
-        assertThat(log.segments()).as("still the same head").hasSize(1);
+        assertThat(log.segments()).as("the active segment has not rolled").hasSize(1);
         assertThat(flushes).isEqualTo(1);
     }
 

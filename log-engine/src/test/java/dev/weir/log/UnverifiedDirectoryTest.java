@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
 
-/// A directory failed, and an operator removed the file that says so: what was written after the
-/// last recovery point may be in memory only.
+/// Tests recovery of a data directory that had an I/O error, after an operator removed the failure
+/// marker. Records above the last recovery point may exist only in the page cache.
 class UnverifiedDirectoryTest {
 
     private static final Path DIRECTORY = Path.of("/data");
@@ -28,7 +28,8 @@ class UnverifiedDirectoryTest {
     private final LogFixture fixture = LogFixture.formatted(disk, DIRECTORY);
     private LogDirectory directory;
 
-    /// One record below the recovery point, two above it.
+    /// Writes one record below the recovery point and two above it, fails the directory and removes
+    /// the marker.
     @BeforeEach
     void failAndClear() {
         var failed = fixture.open();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests the one-minute window of [WriteRateMeter].
 class WriteRateMeterTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;

@@ -3,12 +3,13 @@ package dev.weir.record;
 
 import java.util.List;
 
-/// What [BatchValidator] found. All cases are ordinary: anyone may send anything.
+/// The result of checking a record batch with [BatchValidator]. Invalid input from clients is
+/// expected, so failures are returned as values instead of being thrown.
 public sealed interface BatchValidationResult {
 
-    /// The batch can be appended.
+    /// The batch passed the check.
     ///
-    /// @param batch view into the buffer that was checked
+    /// @param batch a view into the buffer that was checked
     record Valid(RecordBatch batch) implements BatchValidationResult {}
 
     /// The batch can be appended after [RecordBatch#stampMaxTimestamp] has corrected its header.
@@ -31,29 +32,32 @@ public sealed interface BatchValidationResult {
         public static final int MAX_INDEXES = 10_000;
     }
 
-    /// The bytes are not an acceptable batch.
+    /// The bytes are not a valid batch.
     ///
-    /// @param field the field at fault, named as in [RecordBatchFormat]; `batch` if it is the whole
-    /// @param reason what is wrong, numbers included, fit for the sender; holds no content
+    /// @param field the invalid field, named as in [RecordBatchFormat], or `batch` for the batch as
+    ///   a whole
+    /// @param reason a description that can be returned to the sender; never contains record
+    ///   content
     record Malformed(String field, String reason) implements BatchValidationResult {}
 
-    /// The batch is longer than its receiver takes.
+    /// The batch exceeds the maximum batch size.
     ///
-    /// @param sizeBytes its size
-    /// @param limitBytes largest size taken, inclusive
+    /// @param sizeBytes the size of the batch, including its header
+    /// @param limitBytes the maximum size, inclusive
     record TooLarge(int sizeBytes, int limitBytes) implements BatchValidationResult {}
 
-    /// A record is larger than every reader takes.
+    /// A record exceeds the size that every consumer can receive.
     ///
-    /// @param recordIndex its place in the batch, from 0
-    /// @param sizeBytes its size as a message of its own
-    /// @param limitBytes [RecordLimits#MAX_RECORD_BYTES], or more where larger batches are taken
+    /// @param recordIndex the index of the record in the batch, from 0
+    /// @param sizeBytes the estimated size of the record as a protobuf message of its own
+    /// @param limitBytes [RecordLimits#MAX_RECORD_BYTES], or the maximum batch size if that is
+    ///   larger
     record RecordTooLarge(int recordIndex, int sizeBytes, int limitBytes)
             implements BatchValidationResult {}
 
-    /// The batch's records are larger than every reader takes when they are decompressed.
+    /// The decompressed records of the batch exceed the size that every consumer can read.
     ///
-    /// @param compressedBytes their size in the batch
+    /// @param compressedBytes the compressed size of the records
     /// @param limitBytes [RecordLimits#MAX_BATCH_BYTES]
     record DecompressedTooLarge(int compressedBytes, long limitBytes)
             implements BatchValidationResult {}

@@ -13,11 +13,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Says whether bytes are a batch that may be appended, or that was stored. Stateless; any thread;
-/// reads absolutely, so the buffer's position and limit stay as they are.
+/// Validates record batches, both those that producers send and those that are read from storage.
 ///
-/// What a producer sends is held to more than what was stored, because later compaction may leave
+/// Produced batches are checked more strictly than stored ones, because compaction can leave offset
 /// gaps and empty batches.
+///
+/// Stateless and thread-safe. Does not change the position or limit of a buffer.
 public final class BatchValidator {
 
     private enum Mode {
@@ -28,38 +29,45 @@ public final class BatchValidator {
 
     private BatchValidator() {}
 
-    /// The leader's check of what a producer sent, before anything is written.
+    /// Validates a produced batch on the leader, before it is appended.
     ///
-    /// Refused: anything but exactly one batch of magic 2; a wrong CRC; an unknown codec; control
-    /// batches and every attribute that is not a producer's to set; no records, or a count other
-    /// than `lastOffsetDelta` + 1; a negative producer id other than -1; a producer id without
-    /// epoch and sequence; a transactional batch. Every record is walked, compressed ones as they
-    /// decompress: lengths and varints, offset deltas 0, 1, 2, …, nothing behind the last record,
-    /// no size above [RecordLimits]. `baseOffset` and `leaderEpoch` are ignored: the leader stamps
-    /// them.
+    /// The following are rejected:
     ///
-    /// @param buffer big-endian
-    /// @param position absolute index of the first byte sent
-    /// @param lengthBytes bytes sent
-    /// @param maxBatchBytes largest batch taken, inclusive
+    /// - anything other than exactly one batch with magic 2, a correct CRC and a known codec;
+    /// - control batches, transactional batches and attributes that a producer must not set;
+    /// - a batch without records, or with a record count other than `lastOffsetDelta + 1`;
+    /// - a producer ID below -1, or a producer ID without an epoch and a sequence;
+    /// - invalid lengths or varints, offset deltas other than 0, 1, 2, …, or bytes after the last
+    ///   record;
+    /// - sizes above [RecordLimits].
+    ///
+    /// Compressed records are checked while they are decompressed. `baseOffset` and `leaderEpoch`
+    /// are ignored, because the leader assigns them.
+    ///
+    /// @param buffer a big-endian buffer
+    /// @param position the absolute index of the first received byte
+    /// @param lengthBytes the number of received bytes
+    /// @param maxBatchBytes the maximum batch size, inclusive
     /// @return `WrongMaxTimestamp` if the batch is valid except for that header field
     public static BatchValidationResult checkForAppend(
             ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes) {
         return check(buffer, position, lengthBytes, maxBatchBytes, Mode.APPEND);
     }
 
-    /// As [#checkForAppend], for a compacted topic: returns `MissingKeys` unless every record has a
-    /// key. An empty key is a key.
+    /// Like [#checkForAppend], but for a compacted topic. Returns `MissingKeys` unless every record
+    /// has a key. An empty key counts as a key.
     public static BatchValidationResult checkForKeyedAppend(
             ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes) {
         return check(buffer, position, lengthBytes, maxBatchBytes, Mode.KEYED_APPEND);
     }
 
-    /// The check of a batch that keeps its offsets: one of another log, which may lack some.
+    /// Validates a batch that is copied from another log with its original offsets, which may have
+    /// gaps.
     ///
-    /// As [#checkForAppend], but offset deltas only rise, up to `lastOffsetDelta`, and there may be
-    /// no record at all: such a batch stands for offsets that have none. It belongs to no producer,
-    /// and its time may be the one of the broker that took it.
+    /// Like [#checkForAppend], except that offset deltas only have to increase, up to
+    /// `lastOffsetDelta`. The batch may be empty, in which case it covers a range of offsets
+    /// without records. It must not have a producer ID, and it may keep the log append time of the
+    /// source broker.
     public static BatchValidationResult checkForCopy(
             ByteBuffer buffer, int position, int lengthBytes, int maxBatchBytes) {
         return check(buffer, position, lengthBytes, maxBatchBytes, Mode.COPY);
@@ -73,21 +81,31 @@ public final class BatchValidator {
         }
         if (lengthBytes < HEADER_BYTES) {
             return new Malformed(
-                    "batch", lengthBytes + " bytes; the header alone has " + HEADER_BYTES);
+                    "batch",
+                    "batch of "
+                            + lengthBytes
+                            + " bytes is shorter than the batch header of "
+                            + HEADER_BYTES
+                            + " bytes");
         }
         var batch = RecordBatch.peek(buffer, position);
         if (batch.magic() != MAGIC) {
             return new Malformed(
-                    "magic", "magic " + batch.magic() + "; only " + MAGIC + " is known");
+                    "magic",
+                    "unsupported magic "
+                            + batch.magic()
+                            + "; only magic "
+                            + MAGIC
+                            + " is supported");
         }
         if (batch.batchLength() != lengthBytes - LENGTH_PREFIX_BYTES) {
             return new Malformed(
                     "batchLength",
                     "batchLength "
                             + batch.batchLength()
-                            + " in "
+                            + " does not match the "
                             + lengthBytes
-                            + " bytes; exactly one batch is taken");
+                            + " bytes received; expected exactly one batch");
         }
         int crc = batch.computeCrc();
         if (crc != batch.crc()) {
@@ -107,13 +125,14 @@ public final class BatchValidator {
         }
     }
 
-    /// The check of one stored batch, by a follower, recovery or a scrub: header sanity and CRC.
-    /// Records are not walked.
+    /// Validates the header and the CRC of a stored batch, without parsing its records. Used by
+    /// followers, recovery and the scrubber.
     ///
-    /// @param buffer big-endian
-    /// @param position absolute index of the batch's first byte; more may follow the batch
-    /// @param maxBatchBytes largest batch there may be, inclusive
-    /// @return `Malformed` for an incomplete batch as well
+    /// @param buffer a big-endian buffer
+    /// @param position the absolute index of the batch's first byte; other data may follow the
+    ///   batch
+    /// @param maxBatchBytes the maximum batch size, inclusive
+    /// @return `Malformed` if the batch is invalid or incomplete
     public static BatchValidationResult checkStored(
             ByteBuffer buffer, int position, int maxBatchBytes) {
         var header = checkStoredHeader(buffer, position, maxBatchBytes);
@@ -124,23 +143,23 @@ public final class BatchValidator {
         if (batch.sizeBytes() > buffer.limit() - position) {
             return new Malformed(
                     "batchLength",
-                    "batchLength "
+                    "incomplete batch: batchLength "
                             + batch.batchLength()
-                            + " with "
+                            + ", but only "
                             + (buffer.limit() - position)
-                            + " bytes at hand");
+                            + " bytes are available");
         }
         int crc = batch.computeCrc();
         return crc == batch.crc() ? valid : wrongCrc(batch, crc);
     }
 
-    /// The part of [#checkStored] that needs only the header's 61 bytes, so that recovery knows how
-    /// much to read.
+    /// Performs the checks of [#checkStored] that need only the 61-byte header, so that recovery
+    /// can determine how much to read.
     ///
-    /// @param buffer big-endian
-    /// @param position absolute index of the batch's first byte
-    /// @param maxBatchBytes largest batch there may be, inclusive
-    /// @return `Valid` with a view of which only the header may be read
+    /// @param buffer a big-endian buffer
+    /// @param position the absolute index of the batch's first byte
+    /// @param maxBatchBytes the maximum batch size, inclusive
+    /// @return if the header is valid, `Valid` with a view of which only the header may be read
     public static BatchValidationResult checkStoredHeader(
             ByteBuffer buffer, int position, int maxBatchBytes) {
         var framing = checkFraming(buffer, position, maxBatchBytes);
@@ -155,16 +174,26 @@ public final class BatchValidator {
         if (buffer.limit() - position < HEADER_BYTES) {
             return new Malformed(
                     "batch",
-                    (buffer.limit() - position) + " bytes; the header alone has " + HEADER_BYTES);
+                    "incomplete batch header: "
+                            + (buffer.limit() - position)
+                            + " bytes available, "
+                            + HEADER_BYTES
+                            + " needed");
         }
         var batch = RecordBatch.peek(buffer, position);
         if (batch.magic() != MAGIC) {
             return new Malformed(
-                    "magic", "magic " + batch.magic() + "; only " + MAGIC + " is known");
+                    "magic",
+                    "unsupported magic "
+                            + batch.magic()
+                            + "; only magic "
+                            + MAGIC
+                            + " is supported");
         }
         if (batch.batchLength() < HEADER_BYTES - LENGTH_PREFIX_BYTES) {
             return new Malformed(
-                    "batchLength", "batchLength " + batch.batchLength() + " is less than a header");
+                    "batchLength",
+                    "batchLength " + batch.batchLength() + " is too small for a batch header");
         }
         if (batch.batchLength() > maxBatchBytes - LENGTH_PREFIX_BYTES) {
             return new TooLarge(
@@ -183,7 +212,7 @@ public final class BatchValidator {
                 || batch.baseOffset() > Long.MAX_VALUE - 1 - batch.lastOffsetDelta()) {
             return new Malformed(
                     "baseOffset",
-                    "baseOffset "
+                    "invalid offset range: baseOffset "
                             + batch.baseOffset()
                             + ", lastOffsetDelta "
                             + batch.lastOffsetDelta());
@@ -193,7 +222,7 @@ public final class BatchValidator {
                     "recordCount",
                     "recordCount "
                             + batch.recordCount()
-                            + " with lastOffsetDelta "
+                            + " is inconsistent with lastOffsetDelta "
                             + batch.lastOffsetDelta());
         }
         return new Valid(batch);
@@ -202,7 +231,7 @@ public final class BatchValidator {
     private static Malformed wrongCrc(RecordBatch batch, int computed) {
         return new Malformed(
                 "crc",
-                "crc "
+                "CRC mismatch: stored "
                         + Integer.toHexString(batch.crc())
                         + ", computed "
                         + Integer.toHexString(computed));
@@ -214,12 +243,12 @@ public final class BatchValidator {
             return new Malformed("attributes", "unknown codec " + (attributes & COMPRESSION_MASK));
         }
         if (batch.isControl()) {
-            return new Malformed("attributes", "control batches are not taken from clients");
+            return new Malformed("attributes", "clients are not allowed to write control batches");
         }
         if (batch.isTransactional()) {
             return new Malformed(
                     "attributes",
-                    "transactional batches are not taken: there are no transactions yet");
+                    "transactional batches are rejected because transactions are not supported");
         }
         int allowed = COMPRESSION_MASK | LOG_APPEND_TIME_MASK;
         if ((attributes & ~allowed) != 0) {
@@ -227,21 +256,24 @@ public final class BatchValidator {
                     "attributes",
                     "attributes 0x"
                             + Integer.toHexString(attributes & 0xffff)
-                            + ": only the codec is a producer's to set");
+                            + " contain flags that a producer must not set");
         }
         if (isCopy) {
             return checkCopiedHeader(batch);
         }
         if (batch.recordCount() < 1) {
             return new Malformed(
-                    "recordCount", "recordCount " + batch.recordCount() + "; at least 1 is needed");
+                    "recordCount",
+                    "recordCount "
+                            + batch.recordCount()
+                            + " is invalid; a batch must contain at least one record");
         }
         if (batch.lastOffsetDelta() != batch.recordCount() - 1) {
             return new Malformed(
                     "lastOffsetDelta",
                     "lastOffsetDelta "
                             + batch.lastOffsetDelta()
-                            + " with recordCount "
+                            + " is inconsistent with recordCount "
                             + batch.recordCount());
         }
         return checkProducerFields(batch);
@@ -249,31 +281,38 @@ public final class BatchValidator {
 
     private static BatchValidationResult checkCopiedHeader(RecordBatch batch) {
         if (batch.hasProducerId()) {
-            return new Malformed("producerId", "a batch that keeps its offsets has no producer");
+            return new Malformed(
+                    "producerId",
+                    "a batch that is copied with its original offsets must not have a producer id");
         }
         if (batch.recordCount() == 0 && batch.sizeBytes() != HEADER_BYTES) {
-            return new Malformed("batchLength", "bytes behind the header of a batch of no records");
+            return new Malformed(
+                    "batchLength", "a batch without records must not have bytes after its header");
         }
         if (batch.lastOffsetDelta() == Integer.MAX_VALUE) {
-            return new Malformed("lastOffsetDelta", "more offsets than a batch can have");
+            return new Malformed("lastOffsetDelta", "the batch spans more than 2147483647 offsets");
         }
         return checkCounts(batch);
     }
 
     private static BatchValidationResult checkProducerFields(RecordBatch batch) {
         if (batch.producerId() < NO_PRODUCER_ID) {
-            return new Malformed("producerId", "producerId " + batch.producerId());
+            return new Malformed("producerId", "invalid producerId " + batch.producerId());
         }
         if (batch.hasProducerId()) {
             if (batch.producerEpoch() < 0) {
                 return new Malformed(
                         "producerEpoch",
-                        "producerEpoch " + batch.producerEpoch() + " with a producer id");
+                        "producerEpoch "
+                                + batch.producerEpoch()
+                                + " must not be negative in a batch with a producer id");
             }
             if (batch.baseSequence() < 0) {
                 return new Malformed(
                         "baseSequence",
-                        "baseSequence " + batch.baseSequence() + " with a producer id");
+                        "baseSequence "
+                                + batch.baseSequence()
+                                + " must not be negative in a batch with a producer id");
             }
         }
         return new Valid(batch);
@@ -307,7 +346,12 @@ public final class BatchValidator {
             lastDelta = cursor.offsetDelta();
             if (!isInOrder) {
                 return new Malformed(
-                        "records", "record " + i + ": offsetDelta " + cursor.offsetDelta());
+                        "records",
+                        "record "
+                                + i
+                                + ": offsetDelta "
+                                + cursor.offsetDelta()
+                                + " is out of sequence");
             }
             maxTimestampMs = Math.max(maxTimestampMs, baseTimestampMs + cursor.timestampDelta());
             if (mode == Mode.KEYED_APPEND && !cursor.hasKey()) {
@@ -319,7 +363,7 @@ public final class BatchValidator {
         }
         if (cursor.hasMore()) {
             return new Malformed(
-                    "records", "more bytes after the last of " + recordCount + " records");
+                    "records", "unexpected bytes after the last of " + recordCount + " records");
         }
         if (keylessCount > 0) {
             return new BatchValidationResult.MissingKeys(keylessCount, List.copyOf(keyless));

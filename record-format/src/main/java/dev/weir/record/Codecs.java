@@ -21,30 +21,29 @@ import java.util.Arrays;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/// Compresses and decompresses a batch's block of records with the kept libraries.
+/// Compresses and decompresses the records of a batch with gzip, Snappy, LZ4 or Zstandard.
 ///
-/// Decompression never allocates by a size that the input names, but for the libraries' own
-/// windows, which their formats bound (zstd 128 MiB, lz4 4 MiB, deflate 32 KiB).
+/// Decompression never allocates memory based on a size declared in the input, except for the
+/// windows of the codec libraries, which their formats bound (zstd 128 MiB, LZ4 4 MiB, deflate 32
+/// KiB).
 final class Codecs {
 
     private static final int MAX_POOLED = 4;
 
-    /// Decompressors of zstd for the next batches: to make one takes longer than a small batch. Its
-    /// own monitor guards it.
+    /// Idle zstd decompressors. They are pooled because creating one takes longer than
+    /// decompressing a small batch. Guarded by its own monitor.
     private static final ArrayDeque<ZstdInputStream> ZSTD_POOL = new ArrayDeque<>(MAX_POOLED);
 
     private Codecs() {}
 
-    /// Compresses a block.
-    ///
-    /// @return the compressed block
+    /// Returns the compressed form of `length` bytes of `block`, starting at index `from`.
     static byte[] compress(Compression compression, byte[] block, int from, int length) {
         return switch (compression) {
             case NONE -> Arrays.copyOfRange(block, from, from + length);
             case GZIP -> stream(block, from, length, GZIPOutputStream::new);
             case SNAPPY -> SnappyFraming.compress(block, from, length);
-            // 64 KiB independent blocks without checksums: what Kafka's own reader and writer use;
-            // the batch has its CRC.
+            // Like Kafka, use independent 64 KiB blocks without checksums. The batch CRC already
+            // covers the data.
             case LZ4 ->
                     stream(
                             block,
@@ -59,10 +58,10 @@ final class Codecs {
         };
     }
 
-    /// The records of a compressed block, as they decompress.
+    /// Opens a stream that decompresses a block of records. The caller must close it. If the block
+    /// is not valid for the codec, reads can throw any exception.
     ///
-    /// @param block between position and limit
-    /// @return to be closed; its reads throw anything if the block is none of this codec
+    /// @param block the compressed bytes, from its position to its limit
     static InputStream decompressing(Compression compression, ByteBuffer block) throws IOException {
         return switch (compression) {
             case NONE -> input(block);
@@ -73,7 +72,8 @@ final class Codecs {
         };
     }
 
-    /// One block of zstd, by a decompressor that is used again.
+    /// Decompresses one zstd block with a pooled decompressor, which is returned to the pool on
+    /// close.
     private static final class PooledZstdInputStream extends InputStream {
 
         private @Nullable ZstdInputStream stream;
@@ -84,7 +84,8 @@ final class Codecs {
                 pooled = ZSTD_POOL.poll();
             }
             if (pooled == null) {
-                // With a finalizer: not everybody who stops before the end closes what he reads.
+                // Use the variant with a finalizer, because callers that stop reading early do not
+                // always close the stream.
                 pooled = new ZstdInputStream(block);
             } else {
                 pooled.resetSession(block);
@@ -104,7 +105,7 @@ final class Codecs {
 
         private ZstdInputStream open() throws IOException {
             if (stream == null) {
-                throw new IOException("closed");
+                throw new IOException("the zstd stream is closed");
             }
             return stream;
         }
@@ -116,7 +117,7 @@ final class Codecs {
             if (used == null) {
                 return;
             }
-            // It forgets the batch.
+            // Drop the reference to the batch.
             used.resetSession(nullInputStream());
             synchronized (ZSTD_POOL) {
                 if (ZSTD_POOL.size() < MAX_POOLED) {
@@ -134,7 +135,7 @@ final class Codecs {
                 Zstd.compressByteArray(
                         to, 0, to.length, block, from, length, Zstd.defaultCompressionLevel());
         if (Zstd.isError(size)) {
-            throw new IllegalStateException("zstd: " + Zstd.getErrorName(size));
+            throw new IllegalStateException("zstd compression failed: " + Zstd.getErrorName(size));
         }
         return Arrays.copyOf(to, (int) size);
     }
@@ -144,7 +145,7 @@ final class Codecs {
         try (var out = encoder.wrap(bytes)) {
             out.write(block, from, length);
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // memory does not fail
+            throw new UncheckedIOException(e); // In-memory streams do not fail.
         }
         return bytes.toByteArray();
     }

@@ -4,16 +4,17 @@ package dev.weir.record;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Codec of a batch's records, in the framing that Kafka's clients use.
+/// The compression codec of a record batch. Each codec uses the same framing as Kafka's clients.
 public enum Compression {
     NONE(0),
-    /// RFC 1952, by the JDK.
+    /// The gzip format (RFC 1952), implemented by the JDK.
     GZIP(1),
-    /// Blocks in snappy-java's stream framing; a bare block is read as well.
+    /// Snappy blocks in the stream framing of snappy-java. A single unframed block can also be
+    /// read.
     SNAPPY(2),
-    /// LZ4 frame format with independent blocks.
+    /// The LZ4 frame format with independent blocks.
     LZ4(3),
-    /// RFC 8878.
+    /// The Zstandard format (RFC 8878).
     ZSTD(4);
 
     private static final Compression[] BY_ID = values();
@@ -24,28 +25,22 @@ public enum Compression {
         this.id = id;
     }
 
-    /// The codec's number in bits 0-2 of a batch's attributes.
+    /// Returns the codec ID that is stored in bits 0-2 of a batch's attributes.
     public int id() {
         return id;
     }
 
-    /// The name that configuration and command line use: lower case.
+    /// Returns the lower-case name used in configuration and on the command line.
     public String lowerCaseName() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /// The codec with a number.
-    ///
-    /// @param id as in the attributes' low three bits
-    /// @return empty for a number that names no codec
+    /// Returns the codec with the given [#id], or empty if the ID is unknown.
     public static Optional<Compression> forId(int id) {
         return id >= 0 && id < BY_ID.length ? Optional.of(BY_ID[id]) : Optional.empty();
     }
 
-    /// The codec with a name.
-    ///
-    /// @param name in any case
-    /// @return empty for an unknown name
+    /// Returns the codec with the given name, ignoring case, or empty if the name is unknown.
     public static Optional<Compression> forName(String name) {
         for (var compression : BY_ID) {
             if (compression.name().equalsIgnoreCase(name)) {

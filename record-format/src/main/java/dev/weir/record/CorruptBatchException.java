@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// The bytes contradict the layout of [RecordBatchFormat], their CRC, or their codec.
+/// Thrown when a record batch violates the layout of [RecordBatchFormat], fails its CRC check or
+/// cannot be decompressed.
 public final class CorruptBatchException extends RecordFormatException {
 
     public CorruptBatchException(String message) {

@@ -6,14 +6,15 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Compressed records while they are decompressed: a window that moves on over them, so that no
-/// more is in memory than one record and what came with it, however large the whole is.
+/// Decompresses the records of a batch incrementally into a sliding buffer, so that only the
+/// current record and some read-ahead are in memory, regardless of the size of the batch.
 ///
-/// No size that the input names is believed: memory grows by doubling, with what has come. One
-/// thread at a time.
+/// Sizes declared in the input are not trusted: the buffer doubles only when it is full of
+/// decompressed data. Not thread-safe.
 final class DecompressionWindow implements AutoCloseable {
 
-    /// What checks look into, one a thread, so that a small batch costs no memory.
+    /// The size of the per-thread buffer for [#scanning], which avoids an allocation for small
+    /// batches.
     private static final int SCAN_BUFFER_BYTES = 64 * 1024;
 
     private static final ThreadLocal<byte[]> SCAN_BUFFER =
@@ -56,38 +57,41 @@ final class DecompressionWindow implements AutoCloseable {
         }
     }
 
-    /// For readers: what has been returned stays as it is, for as long as somebody has it.
+    /// Creates a window that never overwrites decompressed bytes, so that records remain valid for
+    /// as long as they are referenced.
     static DecompressionWindow retaining(RecordBatch batch, int maxBatchBytes) {
         long guess = 8L * batch.sizeBytes();
         var first = new byte[Math.clamp(guess, MIN_INITIAL_BYTES, CHUNK_BYTES)];
         return new DecompressionWindow(batch, maxBatchBytes, Integer.MAX_VALUE, false, first);
     }
 
-    /// For who looks at each record once: the next one may lie in the same memory. One at a time in
-    /// a thread.
+    /// Creates a window for a single pass, in which a record may overwrite the previous one. It
+    /// uses a thread-local buffer, so a thread may have only one such window open at a time.
     ///
-    /// @param maxRecordBytes of a larger record no more is decompressed
+    /// @param maxRecordBytes the size at which decompression of a single record is abandoned
     static DecompressionWindow scanning(RecordBatch batch, int maxRecordBytes) {
         return new DecompressionWindow(
                 batch, RecordLimits.MAX_BATCH_BYTES, maxRecordBytes, true, SCAN_BUFFER.get());
     }
 
-    /// Where they are, from index 0 on.
+    /// Returns the buffer that holds the decompressed bytes, from index 0 to [#end].
     ByteBuffer bytes() {
         return bytes;
     }
 
-    /// Index after the last byte in [#bytes].
+    /// Returns the end of the decompressed bytes in [#bytes], exclusive.
     int end() {
         return end;
     }
 
-    /// Brings bytes into memory. [#bytes] and [#end] are others afterwards.
+    /// Decompresses until `wantedBytes` bytes are available or the input ends. May change [#bytes]
+    /// and [#end].
     ///
-    /// @param from index of the first byte that is still wanted
-    /// @param wantedBytes how many from there on; fewer are there only where the block ends
-    /// @return where the byte that was at `from` is now
-    /// @throws RecordTooLargeException if they are there, and too many
+    /// @param from the index of the first byte that is still needed
+    /// @param wantedBytes the number of bytes needed, starting at `from`
+    /// @return the new index of the byte that was at `from`
+    /// @throws RecordTooLargeException if `wantedBytes` exceeds the maximum record size and the
+    ///   input contains at least that maximum
     int ensure(int from, int wantedBytes) {
         int at = from;
         int needed = Math.min(wantedBytes, maxRecordBytes);
@@ -107,7 +111,7 @@ final class DecompressionWindow implements AutoCloseable {
     private void compactOrGrow(int from) {
         int retainedBytes = end - from;
         if (!isReused) {
-            // The records before lie in the old memory.
+            // Earlier records still refer to the old array, so it must not be overwritten.
             var next = new byte[Math.max(CHUNK_BYTES, 2 * retainedBytes)];
             System.arraycopy(memory, from, next, 0, retainedBytes);
             use(next);
@@ -146,17 +150,18 @@ final class DecompressionWindow implements AutoCloseable {
         return e instanceof RecordFormatException known
                 ? known
                 : new CorruptBatchException(
-                        "records do not decompress as " + compression.lowerCaseName(), e);
+                        "cannot decompress the records with codec " + compression.lowerCaseName(),
+                        e);
     }
 
-    /// Gives back the decompressor. A second call does nothing.
+    /// Releases the decompressor. Idempotent.
     @Override
     public void close() {
         isExhausted = true;
         try {
             in.close();
         } catch (IOException e) {
-            throw corrupt(e); // memory does not fail
+            throw corrupt(e); // In-memory streams do not fail.
         }
     }
 }

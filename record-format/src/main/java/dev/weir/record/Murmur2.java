@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// The hash by which keys choose partitions: 32-bit MurmurHash2 with Kafka's seed, so that every
-/// client that follows Kafka's rule sends a key to the same partition.
+/// Maps record keys to partitions with 32-bit MurmurHash2 and Kafka's seed, so that a key goes to
+/// the same partition as with Kafka's default partitioner.
 public final class Murmur2 {
 
     private static final int SEED = 0x9747b28c;
@@ -10,15 +10,15 @@ public final class Murmur2 {
 
     private Murmur2() {}
 
-    /// The partition of a key: the hash without its sign bit, modulo the number of partitions.
+    /// Returns the partition for a key: the hash without its sign bit, modulo `partitionCount`.
     ///
-    /// @param partitionCount at least 1
-    /// @return from 0, below `partitionCount`
+    /// @param partitionCount the number of partitions, at least 1
+    /// @return a value from 0 (inclusive) to `partitionCount` (exclusive)
     public static int partition(byte[] key, int partitionCount) {
         return (hash(key) & Integer.MAX_VALUE) % partitionCount;
     }
 
-    /// MurmurHash2 of a key, any 32-bit value.
+    /// Returns the 32-bit MurmurHash2 of a key, which may be negative.
     public static int hash(byte[] key) {
         int length = key.length;
         int h = SEED ^ length;

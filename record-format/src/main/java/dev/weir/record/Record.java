@@ -6,19 +6,19 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// One record as it was read from a batch.
+/// A record decoded from a batch, with its offset, timestamp, key, value and headers.
 ///
-/// Key and value are the bytes between their buffer's position and limit. They share memory with
-/// the batch, or with its decompressed form: they are good as long as that is, and must not be
-/// written. Read them absolutely or through a duplicate: the accessor returns the same buffer each
-/// time.
+/// The key and the value are the bytes between the position and the limit of their buffers. They
+/// share memory with the batch or with its decompressed form, are valid only as long as that memory
+/// is, and must not be modified. The accessors return the same buffer each time, so use absolute
+/// reads or a duplicate.
 ///
-/// @param offset place in its partition
-/// @param timestampMs milliseconds since the Unix epoch
-/// @param key `null`: none
-/// @param value `null`: none (a tombstone in a compacted topic)
-/// @param headers in the order written
-@SuppressWarnings("JavaLangClash") // the field's own word, and there is no better one
+/// @param offset the offset in the partition
+/// @param timestampMs the timestamp in milliseconds since the Unix epoch
+/// @param key the key, or `null` if there is none
+/// @param value the value, or `null` if there is none (a tombstone in a compacted topic)
+/// @param headers the headers, in the order in which they were written
+@SuppressWarnings("JavaLangClash") // "Record" is the standard Kafka term.
 public record Record(
         long offset,
         long timestampMs,
@@ -26,12 +26,12 @@ public record Record(
         @Nullable ByteBuffer value,
         List<RecordHeader> headers) {
 
-    /// A copy of the key.
+    /// Returns a copy of the key, or `null` if there is none.
     public byte @Nullable [] keyBytes() {
         return copy(key);
     }
 
-    /// A copy of the value.
+    /// Returns a copy of the value, or `null` if there is none.
     public byte @Nullable [] valueBytes() {
         return copy(value);
     }

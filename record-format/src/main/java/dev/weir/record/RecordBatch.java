@@ -7,12 +7,13 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
-/// A view of one record batch inside a buffer: no copy, absolute reads only, so the buffer's
-/// position and limit stay as they are and several views may share it.
+/// A zero-copy view of one Kafka record batch in a buffer. [RecordBatchFormat] describes its
+/// fields.
 ///
-/// Getting a view checks sizes, nothing else: [BatchValidator] says whether the content can be
-/// trusted. The buffer must stay unchanged (but for [#stamp]) and mapped while the view is used.
-/// Field layout: [RecordBatchFormat].
+/// The view uses only absolute access, so it does not change the buffer's position or limit, and
+/// several views can share a buffer. Creating a view checks only sizes; use [BatchValidator] to
+/// check the content. While the view is in use, the buffer must remain mapped and must not be
+/// modified, except by the `stamp` methods.
 public final class RecordBatch {
 
     private final ByteBuffer buffer;
@@ -23,11 +24,11 @@ public final class RecordBatch {
         this.position = position;
     }
 
-    /// A view of the complete batch that begins at an index.
+    /// Returns a view of the complete batch that starts at `position`.
     ///
-    /// @param buffer big-endian
-    /// @param position absolute index of the batch's first byte
-    /// @throws CorruptBatchException if the header or the length it names reaches beyond the
+    /// @param buffer a big-endian buffer
+    /// @param position the absolute index of the batch's first byte
+    /// @throws CorruptBatchException if the batch length is invalid or the batch extends beyond the
     ///   buffer's limit
     public static RecordBatch at(ByteBuffer buffer, int position) {
         var batch = peek(buffer, position);
@@ -36,50 +37,55 @@ public final class RecordBatch {
         if (batchLength < HEADER_BYTES - LENGTH_PREFIX_BYTES
                 || batchLength > available - LENGTH_PREFIX_BYTES) {
             throw new CorruptBatchException(
-                    "batchLength " + batchLength + " with " + available + " bytes at hand");
+                    "invalid batchLength "
+                            + batchLength
+                            + " with "
+                            + available
+                            + " bytes available");
         }
         return batch;
     }
 
-    /// A view of which only the header's [RecordBatchFormat#HEADER_BYTES] bytes need be in the
-    /// buffer: every method but [#computeCrc] and [#records] works, and nothing is known about the
-    /// values yet.
+    /// Returns a view of a batch of which only the header ([RecordBatchFormat#HEADER_BYTES] bytes)
+    /// has to be in the buffer. No field is validated. Methods that access the whole batch, such as
+    /// [#computeCrc], [#records] and [#bytes], must not be called unless it is present.
     ///
-    /// @param buffer big-endian
-    /// @param position absolute index of the batch's first byte
-    /// @throws CorruptBatchException if fewer than the header's bytes lie before the buffer's limit
+    /// @param buffer a big-endian buffer
+    /// @param position the absolute index of the batch's first byte
+    /// @throws CorruptBatchException if the header extends beyond the buffer's limit
     public static RecordBatch peek(ByteBuffer buffer, int position) {
         if (buffer.order() != ByteOrder.BIG_ENDIAN) {
             throw new IllegalArgumentException("buffer is not big-endian");
         }
         if (position < 0 || position > buffer.limit() - HEADER_BYTES) {
             throw new CorruptBatchException(
-                    "no batch header at "
+                    "incomplete batch header at position "
                             + position
                             + ": "
                             + (buffer.limit() - position)
-                            + " bytes, "
+                            + " bytes available, "
                             + HEADER_BYTES
                             + " needed");
         }
         return new RecordBatch(buffer, position);
     }
 
-    /// Writes the two fields that a leader gives a batch. They are outside the CRC.
+    /// Writes the base offset and the leader epoch, which the leader assigns on append. The CRC
+    /// does not cover these fields.
     ///
-    /// @param position absolute index of the batch's first byte
-    /// @param baseOffset offset of its first record
-    /// @param leaderEpoch epoch of the leader that appends
+    /// @param position the absolute index of the batch's first byte
     public static void stamp(ByteBuffer buffer, int position, long baseOffset, int leaderEpoch) {
         buffer.putLong(position + BASE_OFFSET_POSITION, baseOffset);
         buffer.putInt(position + LEADER_EPOCH_POSITION, leaderEpoch);
     }
 
-    /// Writes a producer's identity into a batch and computes its CRC anew.
+    /// Writes the producer ID, epoch and base sequence into a batch and recomputes its CRC. The
+    /// whole batch must be in the buffer.
     ///
-    /// @param position absolute index of the batch's first byte; the whole batch is in the buffer
-    /// @param producerId -1 for none, then the other two are -1 as well
-    /// @param baseSequence sequence of the first record
+    /// @param position the absolute index of the batch's first byte
+    /// @param producerId the producer ID, or -1 for none, in which case the epoch and the sequence
+    ///   must also be -1
+    /// @param baseSequence the sequence number of the first record
     public static void stampProducer(
             ByteBuffer buffer,
             int position,
@@ -103,27 +109,28 @@ public final class RecordBatch {
         buffer.putInt(position + CRC_POSITION, computeCrc());
     }
 
-    /// The buffer that this view looks into.
+    /// Returns the underlying buffer, which may also contain other data.
     public ByteBuffer buffer() {
         return buffer;
     }
 
-    /// Absolute index of the batch's first byte in [#buffer].
+    /// Returns the absolute index of the batch's first byte in [#buffer].
     public int position() {
         return position;
     }
 
-    /// Offset of the first record.
+    /// Returns the first offset of the batch. Compaction may have removed the record at this
+    /// offset.
     public long baseOffset() {
         return buffer.getLong(position + BASE_OFFSET_POSITION);
     }
 
-    /// Bytes that follow the length field, as the header says.
+    /// Returns the `batchLength` field: the number of bytes that follow that field.
     public int batchLength() {
         return buffer.getInt(position + BATCH_LENGTH_POSITION);
     }
 
-    /// Size of the whole batch in bytes, as the header says.
+    /// Returns the total size of the batch in bytes, according to its header.
     public int sizeBytes() {
         return Math.addExact(batchLength(), LENGTH_PREFIX_BYTES);
     }
@@ -136,7 +143,7 @@ public final class RecordBatch {
         return buffer.get(position + MAGIC_POSITION);
     }
 
-    /// The CRC-32C that the header holds.
+    /// Returns the CRC-32C stored in the header.
     public int crc() {
         return buffer.getInt(position + CRC_POSITION);
     }
@@ -145,9 +152,9 @@ public final class RecordBatch {
         return buffer.getShort(position + ATTRIBUTES_POSITION);
     }
 
-    /// The codec of the records.
+    /// Returns the compression codec of the records.
     ///
-    /// @throws CorruptBatchException if the attributes name no known codec
+    /// @throws CorruptBatchException if the codec is unknown
     public Compression compression() {
         int id = attributes() & COMPRESSION_MASK;
         return Compression.forId(id)
@@ -164,7 +171,8 @@ public final class RecordBatch {
         return (attributes() & TRANSACTIONAL_MASK) != 0;
     }
 
-    /// Control batches (transaction markers) take offsets but are never given to consumers.
+    /// Returns whether this is a control batch (a transaction marker). Control batches occupy
+    /// offsets but are never delivered to consumers.
     public boolean isControl() {
         return (attributes() & CONTROL_MASK) != 0;
     }
@@ -173,12 +181,12 @@ public final class RecordBatch {
         return buffer.getInt(position + LAST_OFFSET_DELTA_POSITION);
     }
 
-    /// Offset of the last record, inclusive.
+    /// Returns the last offset of the batch, inclusive.
     public long lastOffset() {
         return baseOffset() + lastOffsetDelta();
     }
 
-    /// Offset after the last record: where the next batch may begin.
+    /// Returns [#lastOffset] + 1, the lowest offset at which the next batch can start.
     public long nextOffset() {
         return lastOffset() + 1;
     }
@@ -207,7 +215,8 @@ public final class RecordBatch {
         return buffer.getInt(position + BASE_SEQUENCE_POSITION);
     }
 
-    /// Sequence of the last record, inclusive; sequences go from 2^31-1 to 0.
+    /// Returns the sequence number of the last record, or -1 if the batch has no sequence. Sequence
+    /// numbers wrap around from 2^31-1 to 0.
     public int lastSequence() {
         int first = baseSequence();
         return first == NO_SEQUENCE
@@ -219,25 +228,24 @@ public final class RecordBatch {
         return buffer.getInt(position + RECORD_COUNT_POSITION);
     }
 
-    /// CRC-32C over the bytes that the CRC covers. Reads the whole batch, which must be in the
-    /// buffer.
+    /// Computes the CRC-32C of the batch. The whole batch must be in the buffer.
     public int computeCrc() {
         var crc = new CRC32C();
         crc.update(buffer.slice(position + CRC_RANGE_START, sizeBytes() - CRC_RANGE_START));
         return (int) crc.getValue();
     }
 
-    /// The block of records as it is in the batch, compressed or not. Shares the bytes.
+    /// Returns the records section as it is stored, possibly compressed. The result shares memory
+    /// with the batch.
     public ByteBuffer records() {
         return buffer.slice(position + HEADER_BYTES, sizeBytes() - HEADER_BYTES);
     }
 
-    /// The whole batch. Shares the bytes.
+    /// Returns the whole batch, including its header. The result shares memory with the batch.
     public ByteBuffer bytes() {
         return buffer.slice(position, sizeBytes());
     }
 
-    /// The fields, for logs and tools.
     @Override
     public String toString() {
         return "RecordBatch[baseOffset="

@@ -10,12 +10,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Builds one batch. Records are encoded straight into one array as they come; the header is
-/// written at the end.
+/// Builds one record batch from individual records.
 ///
-/// Use: append until [#tryAppend] answers `false`, then [#build] once. One thread at a time. A
-/// record costs no object. The base offset is 0 and the leader epoch absent until a leader stamps
-/// them.
+/// Call [#tryAppend] until it returns `false` or there are no more records, then call [#build]
+/// once. Records are encoded directly into one array, without an object per record, and the header
+/// is written last. The batch has base offset 0 and no leader epoch until a leader assigns them.
+///
+/// Not thread-safe.
 public final class RecordBatchBuilder {
 
     private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
@@ -33,9 +34,9 @@ public final class RecordBatchBuilder {
     private boolean isTransactional;
     private boolean isBuilt;
 
-    /// An empty batch with memory of its own.
+    /// Creates a builder that allocates its own buffer.
     ///
-    /// @param limitBytes largest batch, header included, before compression, inclusive
+    /// @param limitBytes the maximum uncompressed size of the batch including its header, inclusive
     public RecordBatchBuilder(Compression compression, int limitBytes) {
         this(
                 compression,
@@ -43,10 +44,10 @@ public final class RecordBatchBuilder {
                 new byte[Math.max(HEADER_BYTES, Math.min(limitBytes, INITIAL_BUFFER_BYTES))]);
     }
 
-    /// An empty batch in lent memory.
+    /// Creates a builder that writes into the given array.
     ///
-    /// @param limitBytes largest batch, header included, before compression, inclusive
-    /// @param buffer memory to begin with, the builder's from here on; a larger one replaces it
+    /// @param limitBytes the maximum uncompressed size of the batch including its header, inclusive
+    /// @param buffer the initial buffer, which the builder now owns and replaces with a larger one
     ///   when it is full
     public RecordBatchBuilder(Compression compression, int limitBytes, byte[] buffer) {
         if (limitBytes < HEADER_BYTES) {
@@ -57,18 +58,18 @@ public final class RecordBatchBuilder {
         this.buffer = buffer.length < HEADER_BYTES ? new byte[HEADER_BYTES] : buffer;
     }
 
-    /// Size that a batch of only this record has, uncompressed, in bytes. Above a builder's limit
-    /// it never fits.
+    /// Returns the uncompressed size, in bytes, of a batch that contains only this record. If it
+    /// exceeds a builder's limit, the record can never be appended.
     public static long singleRecordBatchBytes(
             byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
         int body = bodyBytes(0L, 0, lengthOf(key), lengthOf(value), headers);
         return HEADER_BYTES + Varints.sizeOf(body) + (long) body;
     }
 
-    /// Adds a record, if there is room for it.
+    /// Appends a record if it fits.
     ///
-    /// @param timestampMs milliseconds since the Unix epoch
-    /// @return `false` if the batch would become larger than its limit; nothing was added then
+    /// @param timestampMs the timestamp in milliseconds since the Unix epoch
+    /// @return `false`, with the batch unchanged, if the record would exceed the size limit
     public boolean tryAppend(
             long timestampMs,
             byte @Nullable [] key,
@@ -84,10 +85,10 @@ public final class RecordBatchBuilder {
         return true;
     }
 
-    /// Adds a record, if there is room for it. The buffers' positions stay as they are.
+    /// Appends a record if it fits. Does not change the positions of the buffers.
     ///
-    /// @param timestampMs milliseconds since the Unix epoch
-    /// @return `false` if the batch would become larger than its limit; nothing was added then
+    /// @param timestampMs the timestamp in milliseconds since the Unix epoch
+    /// @return `false`, with the batch unchanged, if the record would exceed the size limit
     public boolean tryAppend(
             long timestampMs,
             @Nullable ByteBuffer key,
@@ -103,8 +104,8 @@ public final class RecordBatchBuilder {
         return true;
     }
 
-    /// Size of the batch as it stands, header included, uncompressed, in bytes. [#build] never
-    /// makes a larger one.
+    /// Returns the current uncompressed size of the batch in bytes, including its header. The
+    /// result of [#build] is never larger.
     public int sizeBytes() {
         return size;
     }
@@ -117,13 +118,19 @@ public final class RecordBatchBuilder {
         return recordCount == 0;
     }
 
-    /// Moves what was appended into larger memory, which then is the limit too.
+    /// Copies the appended records into a larger array, whose length becomes the new size limit.
     ///
-    /// @param larger longer than the memory before
-    /// @return the memory before, the caller's again
+    /// @return the previous array, which the caller now owns
+    /// @throws IllegalStateException if `larger` is not longer than the current array, or the batch
+    ///   has been built
     public byte[] moveTo(byte[] larger) {
         if (larger.length <= buffer.length || isBuilt) {
-            throw new IllegalStateException(larger.length + " bytes after " + buffer.length);
+            throw new IllegalStateException(
+                    "cannot move the batch from a buffer of "
+                            + buffer.length
+                            + " bytes to one of "
+                            + larger.length
+                            + " bytes: it is not larger, or the batch is already built");
         }
         var before = buffer;
         System.arraycopy(before, 0, larger, 0, size);
@@ -132,9 +139,9 @@ public final class RecordBatchBuilder {
         return before;
     }
 
-    /// Makes it an idempotent producer's batch.
+    /// Sets the fields of an idempotent producer.
     ///
-    /// @param baseSequence sequence of the first record
+    /// @param baseSequence the sequence number of the first record
     public RecordBatchBuilder producer(long producerId, short producerEpoch, int baseSequence) {
         this.producerId = producerId;
         this.producerEpoch = producerEpoch;
@@ -142,20 +149,25 @@ public final class RecordBatchBuilder {
         return this;
     }
 
-    /// Makes it part of a transaction. Needs a producer.
+    /// Marks the batch as transactional. A [#producer] must also be set.
     public RecordBatchBuilder transactional() {
         isTransactional = true;
         return this;
     }
 
-    /// Compresses, writes the header and hands over the batch. Records that do not become smaller
-    /// stay uncompressed. The builder is spent.
+    /// Compresses the records, writes the header and returns the batch. The records stay
+    /// uncompressed if compression does not make them smaller. The builder cannot be used
+    /// afterwards.
     ///
-    /// @return the batch from index 0 to the limit; array-backed from array index 0, the array is
-    ///   the caller's
+    /// @return the batch, from index 0 to the limit, backed by an array with offset 0 that the
+    ///   caller now owns
+    /// @throws IllegalStateException if the batch is empty or has already been built
     public ByteBuffer build() {
         if (recordCount == 0 || isBuilt) {
-            throw new IllegalStateException(isBuilt ? "built already" : "no records");
+            throw new IllegalStateException(
+                    isBuilt
+                            ? "the batch has already been built"
+                            : "cannot build a batch without records");
         }
         isBuilt = true;
         var actual = Compression.NONE;
@@ -183,13 +195,13 @@ public final class RecordBatchBuilder {
         return batch;
     }
 
-    /// Writes a record up to its key.
+    /// Writes the fields of a record that precede its key.
     ///
-    /// @return bytes of the record's body; -1 if there is no room
+    /// @return the size of the record's body in bytes, or -1 if the record does not fit
     private int beginRecord(
             long timestampMs, int keyLength, int valueLength, List<RecordHeader> headers) {
         if (isBuilt) {
-            throw new IllegalStateException("built already");
+            throw new IllegalStateException("the batch has already been built");
         }
         long timestampDelta = timestampDelta(timestampMs);
         int body = bodyBytes(timestampDelta, recordCount, keyLength, valueLength, headers);
@@ -265,9 +277,8 @@ public final class RecordBatchBuilder {
         return bytes == null ? -1 : bytes.remaining();
     }
 
-    /// Bytes of a record's body.
-    ///
-    /// @return -1 if the sum is beyond an `int`
+    /// Returns the size in bytes of a record without its length field, or -1 if it overflows an
+    /// `int`.
     private static int bodyBytes(
             long timestampDelta,
             int offsetDelta,

@@ -8,26 +8,31 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Takes records out of stored batches, as compaction does. What stays keeps its offset, its time
-/// and its bytes; the batch keeps its offsets, its epoch and its producer's sequences.
+/// Removes records from a stored batch, for log compaction.
+///
+/// Retained records keep their offsets, timestamps and bytes. The batch keeps its offset range,
+/// leader epoch and producer sequence numbers.
 public final class RecordBatchFilter {
 
-    /// Says of a record whether it stays.
+    /// Decides which records are retained.
     @FunctionalInterface
     public interface RecordPredicate {
 
-        /// @param key `null`: none; good during the call
-        /// @param isTombstone whether it has no value
+        /// Returns whether the record at `offset` is retained.
+        ///
+        /// @param key the key, or `null` if there is none; valid only during the call
+        /// @param isTombstone whether the record's value is null
         boolean shouldRetain(long offset, @Nullable ByteBuffer key, boolean isTombstone);
     }
 
     private RecordBatchFilter() {}
 
-    /// Filters a complete batch.
+    /// Returns a batch that contains only the records accepted by `predicate`. `batch` must be
+    /// complete.
     ///
-    /// @return the batch, big-endian, from index 0 to the limit, perhaps without records; the bytes
-    ///   of the one given if all records stay, or if what stays would take more room than before
-    /// @throws RecordFormatException if its records cannot be read
+    /// @return a big-endian batch from index 0 to the limit, which may have no records; the
+    ///   original bytes if all records are retained or the filtered batch would be larger
+    /// @throws RecordFormatException if the records cannot be read
     public static ByteBuffer filter(RecordBatch batch, RecordPredicate predicate) {
         var retained = new RetainedRecords(batch.sizeBytes());
         try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
@@ -46,7 +51,7 @@ public final class RecordBatchFilter {
         return rebuilt.limit() > batch.sizeBytes() ? batch.bytes() : rebuilt;
     }
 
-    /// Records that stay, behind room for the header.
+    /// Accumulates the retained records, after space reserved for the batch header.
     private static final class RetainedRecords {
 
         byte[] bytes;

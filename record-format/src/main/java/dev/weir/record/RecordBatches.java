@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 
-/// Batches that lie one after the other in a buffer, in order. May be iterated more than once.
+/// Iterates over the consecutive record batches in a buffer. Can be iterated more than once.
 ///
-/// Iteration checks sizes only and ends at the range's end; a batch that reaches beyond it is a
-/// [CorruptBatchException], thrown by `next`, after all complete ones before it were returned.
+/// Iteration checks only sizes. If a batch extends beyond the end of the range, `next` throws
+/// [CorruptBatchException] after returning all complete batches before it.
 public final class RecordBatches implements Iterable<RecordBatch> {
 
     private final ByteBuffer buffer;
@@ -21,21 +21,27 @@ public final class RecordBatches implements Iterable<RecordBatch> {
         this.to = to;
     }
 
-    /// The batches between a buffer's position and its limit.
+    /// Returns the batches between the position and the limit of a buffer.
     ///
-    /// @param buffer big-endian; its position and limit are read once, here, and never changed
+    /// @param buffer a big-endian buffer; its position and limit are read once, by this call, and
+    ///   are not changed
     public static RecordBatches in(ByteBuffer buffer) {
         return in(buffer, buffer.position(), buffer.limit());
     }
 
-    /// The batches in a range of a buffer.
+    /// Returns the batches in a range of a buffer.
     ///
-    /// @param from absolute index of the first batch
-    /// @param to absolute index after the last batch
+    /// @param from the absolute index of the first batch
+    /// @param to the absolute index of the end of the last batch, exclusive
     public static RecordBatches in(ByteBuffer buffer, int from, int to) {
         if (from < 0 || from > to || to > buffer.limit()) {
             throw new IllegalArgumentException(
-                    "from " + from + ", to " + to + ", limit " + buffer.limit());
+                    "invalid range from "
+                            + from
+                            + " to "
+                            + to
+                            + " in a buffer with limit "
+                            + buffer.limit());
         }
         return new RecordBatches(buffer.duplicate().limit(to), from, to);
     }

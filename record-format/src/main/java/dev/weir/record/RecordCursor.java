@@ -8,17 +8,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Walks the records of one block and checks every length before it is used. Allocates nothing
-/// until a record is asked for as an object. Compressed records are decompressed on the way.
+/// Parses the records of one batch in order, decompressing them as needed and checking every length
+/// before it is used.
+///
+/// Advancing creates no objects per record; only the accessors for keys, values and headers do. Not
+/// thread-safe.
 final class RecordCursor implements AutoCloseable {
 
     private static final int ABSENT = -1;
     private static final int MAX_VARINT_BYTES = 5;
 
-    /// A header as a message takes at most so much more than here: tags, and lengths.
+    /// The maximum overhead of a record header in a protobuf message, for tags and lengths.
     private static final int HEADER_MESSAGE_BYTES = 8;
 
-    /// A record as a message takes at most so much more: tags, lengths, offset, time.
+    /// The maximum overhead of a record in a protobuf message, for tags, lengths, the offset and
+    /// the timestamp.
     private static final int RECORD_MESSAGE_BYTES = 48;
 
     private final @Nullable DecompressionWindow window;
@@ -45,20 +49,21 @@ final class RecordCursor implements AutoCloseable {
         this.end = end;
     }
 
-    /// A cursor before the first record. The records stay good as long as the batch's memory is,
-    /// and decompressed ones for as long as somebody has them.
+    /// Creates a cursor, positioned before the first record, whose records remain valid after it
+    /// advances. Uncompressed records are valid as long as the batch's memory is; decompressed
+    /// records as long as they are referenced.
     ///
-    /// @param maxBatchBytes largest size of compressed records when they are decompressed
+    /// @param maxBatchBytes the maximum decompressed size of the batch's records
     static RecordCursor retaining(RecordBatch batch, int maxBatchBytes) {
         return batch.compression() == Compression.NONE
                 ? uncompressed(batch)
                 : new RecordCursor(DecompressionWindow.retaining(batch, maxBatchBytes));
     }
 
-    /// A cursor before the first record, for one look at each: [#advance] may write over the record
-    /// before. One at a time in a thread.
+    /// Creates a cursor for a single pass, positioned before the first record. [#advance] may
+    /// overwrite the previous record. A thread may have only one such cursor open at a time.
     ///
-    /// @param maxRecordBytes largest compressed record
+    /// @param maxRecordBytes the maximum decompressed size of a record in a compressed batch
     static RecordCursor scanning(RecordBatch batch, int maxRecordBytes) {
         return batch.compression() == Compression.NONE
                 ? uncompressed(batch)
@@ -75,9 +80,9 @@ final class RecordCursor implements AutoCloseable {
                 null, batch.buffer(), at + RecordBatchFormat.HEADER_BYTES, at + batch.sizeBytes());
     }
 
-    /// Whether there are bytes after the current record.
+    /// Returns whether any bytes follow the current record.
     ///
-    /// @throws RecordFormatException if what comes next does not decompress
+    /// @throws RecordFormatException if the following bytes cannot be decompressed
     boolean hasMore() {
         if (window != null && next == end) {
             fill(window, 1);
@@ -85,17 +90,17 @@ final class RecordCursor implements AutoCloseable {
         return next < end;
     }
 
-    /// At most so many bytes has a message with the current record.
+    /// Returns an upper bound on the size of the current record as a protobuf message, in bytes.
     int messageBytes() {
         return messageBytes;
     }
 
-    /// The current record as it is stored, its length included.
+    /// Returns the encoded current record, including its length field.
     ByteBuffer bytes() {
         return buffer.slice(recordPosition, next - recordPosition);
     }
 
-    /// Gives back what decompressing takes. A second call does nothing.
+    /// Releases the decompressor, if any. Idempotent.
     @Override
     public void close() {
         if (window != null) {
@@ -113,10 +118,10 @@ final class RecordCursor implements AutoCloseable {
 
     /// Moves to the next record.
     ///
-    /// @throws CorruptBatchException if the bytes there are not a whole record, or do not
-    ///   decompress
-    /// @throws DecompressedSizeExceededException if the batch is too large when decompressed
-    /// @throws RecordTooLargeException if this record is
+    /// @throws CorruptBatchException if the next bytes are not a complete record or cannot be
+    ///   decompressed
+    /// @throws DecompressedSizeExceededException if the decompressed batch is too large
+    /// @throws RecordTooLargeException if the decompressed record is too large
     void advance() {
         if (window != null) {
             fillRecord(window);
@@ -125,13 +130,17 @@ final class RecordCursor implements AutoCloseable {
         int length = readVarint(end, "length");
         if (length < 0 || length > end - next) {
             throw new CorruptBatchException(
-                    "record length " + length + " with " + (end - next) + " bytes left");
+                    "invalid record length "
+                            + length
+                            + " with "
+                            + (end - next)
+                            + " bytes left in the batch");
         }
         int recordEnd = next + length;
         if (length == 0) {
-            throw new CorruptBatchException("record length 0");
+            throw new CorruptBatchException("invalid record length 0");
         }
-        next++; // attributes, unused
+        next++; // Skip the unused attributes byte.
         timestampDelta = readVarlong(recordEnd);
         offsetDelta = readVarint(recordEnd, "offsetDelta");
         keyLength = readLength(recordEnd, "keyLength");
@@ -141,11 +150,11 @@ final class RecordCursor implements AutoCloseable {
         valuePosition = next;
         next += Math.max(valueLength, 0);
         headerCount = readVarint(recordEnd, "headerCount");
-        // A header takes two bytes at least, so a count beyond the bytes is refused before it sizes
-        // anything.
+        // A header takes at least two bytes. Reject an impossible count before it is used to size
+        // an allocation.
         if (headerCount < 0 || headerCount > (recordEnd - next) / 2) {
             throw new CorruptBatchException(
-                    "headerCount "
+                    "invalid headerCount "
                             + headerCount
                             + " with "
                             + (recordEnd - next)
@@ -158,7 +167,7 @@ final class RecordCursor implements AutoCloseable {
         }
         if (next != recordEnd) {
             throw new CorruptBatchException(
-                    (recordEnd - next) + " bytes after the end of a record");
+                    (recordEnd - next) + " unexpected bytes after the end of a record");
         }
     }
 
@@ -201,12 +210,12 @@ final class RecordCursor implements AutoCloseable {
     private void skipHeader(int recordEnd) {
         int nameLength = readLength(recordEnd, "header key length");
         if (nameLength < 0) {
-            throw new CorruptBatchException("header key length " + nameLength);
+            throw new CorruptBatchException("invalid header key length " + nameLength);
         }
         next += nameLength;
         int length = readLength(recordEnd, "header value length");
         next += Math.max(length, 0);
-        // A byte that is not UTF-8 becomes a character of three.
+        // Each invalid UTF-8 byte in the name is decoded to a three-byte replacement character.
         messageBytes =
                 (int)
                         Math.min(
@@ -214,7 +223,8 @@ final class RecordCursor implements AutoCloseable {
                                 2L * nameLength + HEADER_MESSAGE_BYTES + messageBytes);
     }
 
-    /// Has the next record in memory, as far as there is one: [#advance] says what is wrong.
+    /// Decompresses as much of the next record as the input contains. [#advance] reports a
+    /// truncated record.
     private void fillRecord(DecompressionWindow source) {
         fill(source, MAX_VARINT_BYTES);
         int at = next;
@@ -236,7 +246,13 @@ final class RecordCursor implements AutoCloseable {
         int length = readVarint(limit, field);
         if (length < ABSENT || length > limit - next) {
             throw new CorruptBatchException(
-                    field + " " + length + " with " + (limit - next) + " bytes left in the record");
+                    "invalid "
+                            + field
+                            + " "
+                            + length
+                            + " with "
+                            + (limit - next)
+                            + " bytes left in the record");
         }
         return length;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// Bytes that are not what a record batch must be. The message holds numbers and field names only,
-/// never content.
+/// Thrown when a record batch is corrupt or too large to decompress. The message contains only
+/// numbers and field names, never record content.
 public abstract sealed class RecordFormatException extends RuntimeException
         permits CorruptBatchException, DecompressedSizeExceededException {
 

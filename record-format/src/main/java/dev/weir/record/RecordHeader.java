@@ -6,18 +6,19 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// One header of a record.
+/// A key-value header of a record.
 ///
-/// @param key its name; names may repeat within a record
-/// @param value its bytes between position and limit; read them absolutely or through a duplicate
+/// @param key the header's name, which may occur more than once in a record
+/// @param value the bytes between the buffer's position and limit, or `null`; use absolute reads or
+///   a duplicate
 public record RecordHeader(String key, @Nullable ByteBuffer value) {
 
-    /// A header with a text value.
+    /// Creates a header whose value is a UTF-8 encoded string.
     public static RecordHeader ofUtf8(String key, String value) {
         return new RecordHeader(key, ByteBuffer.wrap(value.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /// A copy of the value.
+    /// Returns a copy of the value, or `null` if there is none.
     public byte @Nullable [] valueBytes() {
         return Record.copy(value);
     }

@@ -4,17 +4,18 @@ package dev.weir.record;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 
-/// The records of one batch, in order.
+/// Iterates over the records of one batch in offset order, decompressing them as needed.
 ///
 /// Records of an uncompressed batch share the batch's memory. A compressed batch is decompressed
-/// piece by piece, as its records are asked for: who lets go of records has little in memory,
-/// however large the batch becomes. The CRC is not checked here: [BatchValidator#checkStored] does
-/// that. Control batches are read like any other; leaving them out is the caller's part. One thread
-/// at a time.
+/// incrementally, so a caller that does not keep the records needs little memory, regardless of the
+/// size of the batch. The reader does not verify the CRC (see [BatchValidator#checkStored]) and
+/// does not skip control batches.
 ///
-/// `next` throws a [RecordFormatException] where the bytes stop being records, or are more than
-/// [RecordLimits#MAX_BATCH_BYTES]; the records returned before stand. Who stops before the last
-/// record closes the reader; otherwise it closes itself.
+/// `next` throws [RecordFormatException] if a record is corrupt or the decompressed size exceeds
+/// [RecordLimits#MAX_BATCH_BYTES]; records returned earlier remain valid. The reader closes itself
+/// after the last record. A caller that stops earlier must close it.
+///
+/// Not thread-safe.
 public final class RecordReader implements Iterator<Record>, AutoCloseable {
 
     private final RecordBatch batch;
@@ -37,26 +38,26 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         this.lastOffsetDelta = batch.lastOffsetDelta();
     }
 
-    /// Opens a complete batch.
+    /// Opens a reader for a batch, which must be completely in its buffer.
     ///
-    /// @throws CorruptBatchException if magic, codec or count are none
+    /// @throws CorruptBatchException if the magic byte, the codec or the record count is invalid
     public static RecordReader open(RecordBatch batch) {
         return open(batch, RecordLimits.MAX_BATCH_BYTES);
     }
 
     static RecordReader open(RecordBatch batch, int maxBatchBytes) {
         if (batch.magic() != RecordBatchFormat.MAGIC) {
-            throw new CorruptBatchException("magic " + batch.magic());
+            throw new CorruptBatchException("unsupported magic " + batch.magic());
         }
         if (batch.recordCount() < 0) {
-            throw new CorruptBatchException("recordCount " + batch.recordCount());
+            throw new CorruptBatchException("invalid recordCount " + batch.recordCount());
         }
         var reader = new RecordReader(batch, RecordCursor.retaining(batch, maxBatchBytes));
         reader.closeIfExhausted();
         return reader;
     }
 
-    /// The batch that is read.
+    /// Returns the batch that is being read.
     public RecordBatch batch() {
         return batch;
     }
@@ -96,11 +97,11 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         cursor.advance();
         if (cursor.offsetDelta() <= offsetDelta || cursor.offsetDelta() > lastOffsetDelta) {
             throw new CorruptBatchException(
-                    "offsetDelta "
+                    "invalid offsetDelta "
                             + cursor.offsetDelta()
-                            + " after "
+                            + ": it must be above the previous one ("
                             + offsetDelta
-                            + " with lastOffsetDelta "
+                            + ") and at most lastOffsetDelta "
                             + lastOffsetDelta);
         }
         offsetDelta = cursor.offsetDelta();
@@ -114,13 +115,12 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         try (cursor) {
             if (cursor.hasMore()) {
                 throw new CorruptBatchException(
-                        "more bytes after the last of " + recordCount + " records");
+                        "unexpected bytes after the last of " + recordCount + " records");
             }
         }
     }
 
-    /// Gives back what decompressing takes. Records that were returned stay good. A second call
-    /// does nothing.
+    /// Releases the decompressor. Records that were already returned remain valid. Idempotent.
     @Override
     public void close() {
         cursor.close();

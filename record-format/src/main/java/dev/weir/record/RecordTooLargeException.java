@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// A record above [RecordLimits#MAX_RECORD_BYTES], found before memory was taken for it.
+/// Thrown during decompression when a single record exceeds the maximum record size (see
+/// [RecordLimits]), before the rest of the record is buffered.
 final class RecordTooLargeException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -9,7 +10,11 @@ final class RecordTooLargeException extends RuntimeException {
     private final int sizeBytes;
 
     RecordTooLargeException(int sizeBytes) {
-        super("a record of " + sizeBytes + " bytes", null, false, false);
+        super(
+                "a record of " + sizeBytes + " bytes exceeds the maximum record size",
+                null,
+                false,
+                false);
         this.sizeBytes = sizeBytes;
     }
 

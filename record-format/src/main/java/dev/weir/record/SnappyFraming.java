@@ -9,12 +9,12 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Snappy blocks in the stream framing of snappy-java, which is what Kafka's Java client writes:
-/// the 16 bytes `82 'SNAPPY' 00`, version 1, compatible version 1; then chunks, each a 4-byte
-/// big-endian length and a snappy block.
+/// Compresses and decompresses Snappy data in the stream framing of snappy-java, which Kafka's Java
+/// client uses.
 ///
-/// Taken apart here and not by the library's stream, because that one allocates whatever size a
-/// block claims to have.
+/// A stream starts with a 16-byte header: `82 'SNAPPY' 00`, version 1 and compatible version 1.
+/// Each following chunk is a 4-byte big-endian length and a Snappy block. The library's own input
+/// stream is not used, because it allocates whatever size a block declares.
 final class SnappyFraming {
 
     private static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
@@ -22,7 +22,7 @@ final class SnappyFraming {
     private static final int VERSION = 1;
     private static final int CHUNK_BYTES = 32 * 1024;
 
-    /// What snappy's format allows: three bytes stand for 64 at most.
+    /// An upper bound on the compression ratio: in Snappy's format, 3 bytes expand to at most 64.
     private static final int MAX_RATIO = 22;
 
     private SnappyFraming() {}
@@ -51,15 +51,13 @@ final class SnappyFraming {
                 out.putInt(lengthPosition, size).position(lengthPosition + Integer.BYTES + size);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // memory does not fail
+            throw new UncheckedIOException(e); // In-memory compression does not fail.
         }
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    /// Decompresses a block.
-    ///
-    /// @param block between position and limit; framed, or one bare snappy block as some clients
-    ///   send
+    /// Opens a stream that decompresses `block`, from its position to its limit. Accepts framed
+    /// data, or a single unframed Snappy block, which some clients send.
     static InputStream decompressing(ByteBuffer block) {
         if (block.hasArray()) {
             int from = block.arrayOffset() + block.position();
@@ -82,7 +80,7 @@ final class SnappyFraming {
         private final boolean isFramed;
         private int next;
 
-        /// What the reader had no room for.
+        /// Decompressed bytes that did not fit into the caller's array.
         private ByteBuffer pending = ByteBuffer.allocate(0);
 
         ChunkInputStream(byte[] in, int from, int end) {
@@ -124,7 +122,7 @@ final class SnappyFraming {
             int chunk = rest < Integer.BYTES ? -1 : ByteBuffer.wrap(in).getInt(next);
             if (chunk < 0 || chunk > rest - Integer.BYTES) {
                 throw new CorruptBatchException(
-                        "snappy chunk of " + chunk + " bytes with " + rest + " left");
+                        "invalid snappy chunk length " + chunk + " with " + rest + " bytes left");
             }
             next += Integer.BYTES;
             return chunk;
@@ -134,7 +132,11 @@ final class SnappyFraming {
             long claimed = Snappy.uncompressedLength(in, from, chunk);
             if (claimed < 0 || claimed > (long) chunk * MAX_RATIO) {
                 throw new CorruptBatchException(
-                        "snappy block of " + chunk + " bytes claims to be " + claimed);
+                        "snappy block of "
+                                + chunk
+                                + " bytes declares an impossible uncompressed size of "
+                                + claimed
+                                + " bytes");
             }
             return (int) claimed;
         }
@@ -144,7 +146,10 @@ final class SnappyFraming {
             int actual = Snappy.uncompress(in, from, chunk, to, at);
             if (actual != claimed) {
                 throw new CorruptBatchException(
-                        "snappy block of " + actual + " bytes claims " + claimed);
+                        "snappy block decompressed to "
+                                + actual
+                                + " bytes, but declares "
+                                + claimed);
             }
             return actual;
         }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-/// Zigzag varints as records use them: seven bits a byte, low bits first. Writing only; reading
-/// with its bounds is [RecordCursor]'s.
+/// Writes the zigzag-encoded variable-length integers of Kafka's record format: seven bits per
+/// byte, low bits first. [RecordCursor] reads them, with bounds checks.
 final class Varints {
 
     private Varints() {}
@@ -17,9 +17,7 @@ final class Varints {
         return (70 - Long.numberOfLeadingZeros(zigzag | 1)) / 7;
     }
 
-    /// Writes a varint.
-    ///
-    /// @return index after the last byte written
+    /// Writes a varint at index `at` and returns the index after its last byte.
     static int write(byte[] to, int at, int value) {
         int rest = value << 1 ^ value >> 31;
         int next = at;
@@ -31,9 +29,7 @@ final class Varints {
         return next;
     }
 
-    /// Writes a varint.
-    ///
-    /// @return index after the last byte written
+    /// Writes a varlong at index `at` and returns the index after its last byte.
     static int write(byte[] to, int at, long value) {
         long rest = value << 1 ^ value >> 63;
         int next = at;

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The record batch: the unit that producers build, the log stores, replicas copy and consumers
-/// read, byte for byte the same everywhere (Kafka's record batch v2).
+/// Reads, writes and validates record batches in Kafka's record batch v2 format. A batch has the
+/// same bytes in the producer, the log, the replicas and the consumer.
 ///
-/// Nothing here owns state beyond the object in hand: views look at the caller's buffer, a builder
-/// and a reader belong to one thread. The package knows neither files nor network nor protobuf, and
-/// no module of this project.
+/// [RecordBatchFormat] defines the layout and [RecordBatch] is a zero-copy view of one batch.
+/// [RecordBatchBuilder] creates batches, [BatchValidator] checks them, [RecordReader] decodes their
+/// records and [RecordBatchFilter] removes records for compaction.
+///
+/// Views share the caller's buffer. Builders and readers are not thread-safe. This package does not
+/// depend on files, the network, protobuf or any other Weir module.
 @NullMarked
 package dev.weir.record;
 

@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
+/// Enforces the dependency rules of the record format module with ArchUnit.
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES =
@@ -30,8 +31,8 @@ class ArchitectureTest {
                         "net.jpountz.lz4",
                         "com.github.luben.zstd")
                 .because(
-                        "client, log and replicas agree on these bytes whatever else they are built"
-                                + " on")
+                        "the client, the log and replication share this format, so it must not"
+                                + " depend on any of them")
                 .check(CLASSES);
     }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 
+/// Tests [BatchValidator] on valid batches and on batches with individual invalid fields.
 class BatchValidatorTest {
 
     private static final int LIMIT_BYTES = 100_000;
@@ -192,7 +193,8 @@ class BatchValidatorTest {
                 .isInstanceOfSatisfying(
                         Malformed.class,
                         malformed ->
-                                assertThat(malformed.reason()).contains("no transactions yet"));
+                                assertThat(malformed.reason())
+                                        .contains("transactions are not supported"));
     }
 
     @ParameterizedTest
@@ -340,7 +342,7 @@ class BatchValidatorTest {
         bytes.putInt(CRC_POSITION, RecordBatch.at(bytes, 0).computeCrc());
     }
 
-    /// Three records; of any codec, because they shrink.
+    /// Builds a batch of three records that compress well, so that the builder keeps `codec`.
     private static ByteBuffer batch(Compression codec) {
         var builder = new RecordBatchBuilder(codec, LIMIT_BYTES).producer(12, (short) 0, 0);
         for (int i = 0; i < 3; i++) {

@@ -14,12 +14,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Kafka's own client library, which builds and reads batches beside ours.
+/// Builds, reads and validates batches with Kafka's client library, as the reference for Weir's
+/// implementation.
 final class KafkaOracle {
 
     private KafkaOracle() {}
 
-    /// The batch that Kafka's producer makes of these records.
+    /// Returns the batch that Kafka's producer builds from `records`.
     static ByteBuffer build(
             Compression compression,
             long producerId,
@@ -56,11 +57,11 @@ final class KafkaOracle {
         return records;
     }
 
-    /// Kafka's view of exactly one batch.
+    /// Parses `bytes`, which must contain exactly one batch.
     static DefaultRecordBatch batch(ByteBuffer bytes) {
         var iterator = MemoryRecords.readableRecords(bytes.duplicate()).batches().iterator();
         if (!iterator.hasNext()) {
-            throw new IllegalArgumentException("no whole batch");
+            throw new IllegalArgumentException("no complete batch");
         }
         RecordBatch batch = iterator.next();
         if (iterator.hasNext() || batch.sizeInBytes() != bytes.remaining()) {
@@ -72,14 +73,16 @@ final class KafkaOracle {
         throw new IllegalArgumentException("magic " + batch.magic());
     }
 
-    /// Whether Kafka takes the batch: see [#rejectionReason].
+    /// Returns whether Kafka accepts the batch. See [#rejectionReason].
     static boolean accepts(ByteBuffer bytes) {
         return rejectionReason(bytes) == null;
     }
 
-    /// Why Kafka refuses the batch; `null` if it takes it: it is one, valid, every record can be
-    /// read, and the checks of the header that Kafka's broker makes of a client's batch
-    /// (LogValidator, not in the client library) hold.
+    /// Returns why Kafka would reject the batch, or `null` if it would accept it.
+    ///
+    /// The bytes must be exactly one batch with a valid CRC and readable records. This method also
+    /// reproduces the header checks of the broker's `LogValidator`, which is not part of the client
+    /// library.
     static String rejectionReason(ByteBuffer bytes) {
         try {
             var batch = batch(bytes);

@@ -17,15 +17,16 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Ours and Kafka's library build and read the same bytes.
+/// Checks that Weir and Kafka's client library can read each other's batches and hash keys
+/// identically.
 class KafkaRecordCompatibilityTest {
 
     private static final long PRODUCER_ID = 4_711;
     private static final short PRODUCER_EPOCH = 3;
     private static final int LIMIT_BYTES = 8 * 1024 * 1024;
 
-    /// Codec, seed, records, largest value: from one tiny record to megabytes, over several blocks
-    /// of every codec.
+    /// Returns the codec, seed, record count and maximum value size. The batches range from one
+    /// tiny record to several megabytes, which span multiple blocks of every codec.
     static Stream<Arguments> shapes() {
         return Stream.of(Compression.values())
                 .flatMap(
@@ -89,7 +90,8 @@ class KafkaRecordCompatibilityTest {
         assertThat(reader.hasNext()).isFalse();
     }
 
-    /// Random, equal lines, one letter, columns, logs.
+    /// Returns text payloads for every codec: random text, identical lines, a single repeated
+    /// letter, CSV rows and JSON logs.
     static Stream<Arguments> texts() {
         var noise = new Random(4);
         var texts =

@@ -16,20 +16,21 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 
-/// Damaged batches, held against what Kafka's library makes of the same bytes.
+/// Compares how Weir and Kafka's client library handle the same malformed batches.
 class MalformedBatchTest {
 
     private static final int LIMIT_BYTES = 1 << 20;
 
-    /// Rules that we have and Kafka has not. A reader there takes an absent length for any negative
-    /// one, trusts the offset deltas, and keeps reserved attributes.
+    /// Fragments of the rejection reasons for checks that Weir makes and Kafka does not. Kafka's
+    /// reader treats any negative length as null, trusts the offset deltas, and keeps reserved
+    /// attributes.
     private static final List<String> STRICTER =
             List.of(
                     "offsetDelta",
                     "Length -",
                     "header value length -",
-                    "is a producer's to set",
-                    "no transactions yet",
+                    "flags that a producer must not set",
+                    "transactions are not supported",
                     "producerId -",
                     "producerEpoch -",
                     "with a producer id");
@@ -42,8 +43,12 @@ class MalformedBatchTest {
     void bothRejectEveryTruncation() {
         for (int length = 0; length < batch.remaining(); length++) {
             var truncated = ByteBuffer.wrap(batch.array(), batch.arrayOffset(), length).slice();
-            assertThat(check(truncated)).as("cut at %d", length).isInstanceOf(Malformed.class);
-            assertThat(KafkaOracle.accepts(truncated)).as("cut at %d", length).isFalse();
+            assertThat(check(truncated))
+                    .as("truncated to %d bytes", length)
+                    .isInstanceOf(Malformed.class);
+            assertThat(KafkaOracle.accepts(truncated))
+                    .as("truncated to %d bytes", length)
+                    .isFalse();
             assertThat(BatchValidator.checkStored(truncated, 0, LIMIT_BYTES))
                     .isInstanceOf(Malformed.class);
         }
@@ -58,9 +63,13 @@ class MalformedBatchTest {
                             .slice()
                             .putInt(BATCH_LENGTH_POSITION, length - LENGTH_PREFIX_BYTES);
             fixCrc(truncated);
-            assertThat(check(truncated)).as("cut at %d", length).isInstanceOf(Malformed.class);
-            assertThat(KafkaOracle.accepts(truncated)).as("cut at %d", length).isFalse();
-            assertThat(readerRejects(truncated)).as("cut at %d", length).isTrue();
+            assertThat(check(truncated))
+                    .as("truncated to %d bytes", length)
+                    .isInstanceOf(Malformed.class);
+            assertThat(KafkaOracle.accepts(truncated))
+                    .as("truncated to %d bytes", length)
+                    .isFalse();
+            assertThat(readerRejects(truncated)).as("truncated to %d bytes", length).isTrue();
         }
     }
 

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 
+/// Tests the size accounting, buffer handling and producer fields of [RecordBatchBuilder].
 class RecordBatchBuilderTest {
 
     @Test

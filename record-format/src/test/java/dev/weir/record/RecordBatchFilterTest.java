@@ -11,11 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests removing records from a batch with [RecordBatchFilter], for every codec.
 class RecordBatchFilterTest {
 
     private static final int RECORDS = 20;
 
-    /// Offsets from 100 on, times from 1,000 on, every fourth record a tombstone.
+    /// Builds a batch with offsets from 100 and timestamps from 1,000, in which every fourth record
+    /// is a tombstone.
     private static RecordBatch batch(Compression compression) {
         var builder = new RecordBatchBuilder(compression, 1 << 20);
         builder.producer(7, (short) 2, 40);

@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
+/// Tests the limits on record size and decompressed size, and the memory used to read compressed
+/// batches.
 class RecordLimitsTest {
 
     private static final int MIB = 1024 * 1024;
@@ -162,7 +164,8 @@ class RecordLimitsTest {
         }
     }
 
-    /// Where batches are taken that are no larger than the largest record anywhere.
+    /// Validates `batch` with `MAX_RECORD_BYTES` as the batch size limit, which does not raise the
+    /// record size limit.
     private static BatchValidationResult check(RecordBatch batch) {
         return BatchValidator.checkForAppend(
                 batch.buffer(), 0, batch.sizeBytes(), RecordLimits.MAX_RECORD_BYTES);

@@ -7,7 +7,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 
-/// One record as a test compares it: bytes as hexadecimal text, `null` where there are none.
+/// A record in a form that tests can compare: byte arrays are hexadecimal strings, and a null array
+/// is the string `null`.
 record TestRecord(long timestampMs, String key, String value, List<String> headers) {
 
     private static final HexFormat HEX = HexFormat.of();
@@ -29,8 +30,8 @@ record TestRecord(long timestampMs, String key, String value, List<String> heade
         return records;
     }
 
-    /// Records of every shape: absent and empty keys and values, headers, sizes around the varint
-    /// steps.
+    /// Returns random records with null, empty and non-empty keys and values, occasional headers,
+    /// and sizes that cross varint length boundaries.
     static List<TestRecord> random(Random random, int count, int maxValueBytes) {
         var records = new ArrayList<TestRecord>();
         for (int i = 0; i < count; i++) {
@@ -69,7 +70,7 @@ record TestRecord(long timestampMs, String key, String value, List<String> heade
                 .toList();
     }
 
-    /// Appends all of them to a builder; all must fit.
+    /// Appends all `records` to `builder`, and fails if one does not fit.
     static void appendAll(RecordBatchBuilder builder, List<TestRecord> records) {
         for (var record : records) {
             if (!builder.tryAppend(
@@ -77,7 +78,7 @@ record TestRecord(long timestampMs, String key, String value, List<String> heade
                     record.keyBytes(),
                     record.valueBytes(),
                     record.recordHeaders())) {
-                throw new AssertionError("no room");
+                throw new AssertionError("the record does not fit in the batch");
             }
         }
     }

@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
+/// Checks that `dev.weir.common` depends only on basic JDK packages and nullness annotations.
 class ArchitectureTest {
 
     @Test

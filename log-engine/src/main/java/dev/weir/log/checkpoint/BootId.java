@@ -8,28 +8,31 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/// Which boot of the operating system this is: while it stays the same, the page cache has lost
-/// nothing that any process wrote.
+/// Identifies one boot of the operating system. If the ID is unchanged after a process restarts,
+/// the machine did not reboot, so unflushed writes are still in the page cache.
 ///
-/// @param value opaque; at most 128 characters
+/// @param value an opaque string of at most 128 characters
 public record BootId(String value) {
 
     private static final Path FILE = Path.of("/proc/sys/kernel/random/boot_id");
     private static final int MAX_CHARS = 128;
 
-    /// Refuses an empty or oversized value.
+    /// Rejects a blank or oversized value with an [IllegalArgumentException].
     public BootId {
         if (value.isBlank() || value.length() > MAX_CHARS) {
-            throw new IllegalArgumentException("boot id of " + value.length() + " characters");
+            throw new IllegalArgumentException(
+                    "the boot id must be non-blank and at most "
+                            + MAX_CHARS
+                            + " characters long, but has "
+                            + value.length());
         }
     }
 
-    /// The running system's boot id. Linux only.
+    /// Returns the boot ID of the running system. Requires Linux.
     public static BootId ofThisMachine() {
         return readFrom(FILE);
     }
 
-    /// Reads a boot id from a file.
     static BootId readFrom(Path file) {
         try {
             return new BootId(Files.readString(file).strip());

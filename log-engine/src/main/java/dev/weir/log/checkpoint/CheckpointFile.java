@@ -8,17 +8,17 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A small file that is only ever replaced as a whole: after a crash it holds the old content or
-/// the new one, never a mixture.
+/// A small, checksummed file that is replaced atomically: after a crash, it has either its old or
+/// its new content.
 ///
-/// Written as a [ChecksummedFrame] into `<name>.tmp`, flushed, renamed over the file, directory
-/// synced.
+/// A write stores a [ChecksummedFrame] in `<name>.tmp`, flushes it, renames it over the file and
+/// syncs the directory.
 ///
-/// **Threading:** writes of one file are serialised by the caller.
+/// Not thread-safe: the caller must serialize writes to the same file.
 public final class CheckpointFile {
 
-    /// Ending of the name under which a new content is prepared. A file that carries it after a
-    /// crash is rubbish and is overwritten by the next write.
+    /// The suffix of the temporary file to which new content is written. A leftover from an
+    /// interrupted write is ignored, and replaced by the next write.
     public static final String TMP_SUFFIX = ".tmp";
 
     private static final int MAX_FILE_BYTES = ChecksummedFrame.MAX_PAYLOAD_BYTES + 64;
@@ -29,10 +29,9 @@ public final class CheckpointFile {
     private final String kind;
     private final int version;
 
-    /// @param directory holds the file; exists
-    /// @param name of the file
-    /// @param kind four ASCII letters, own to this kind of file
-    /// @param version of the payload's layout that this program writes, and the newest it reads
+    /// @param directory the existing directory that contains the file
+    /// @param kind four ASCII letters that identify the type of file
+    /// @param version the payload version that is written, and the highest that can be read
     public CheckpointFile(Disk disk, Path directory, String name, String kind, int version) {
         this.disk = disk;
         this.directory = directory;
@@ -41,49 +40,49 @@ public final class CheckpointFile {
         this.version = version;
     }
 
-    /// What a read found.
+    /// The result of reading the file.
     public sealed interface ReadOutcome {
 
-        /// The file is whole.
+        /// The file is valid.
         ///
-        /// @param version of the payload's layout
-        /// @param payload position 0
+        /// @param version the payload version
+        /// @param payload the payload, at position 0
         record Present(int version, ByteBuffer payload) implements ReadOutcome {}
 
-        /// There is no such file.
+        /// The file does not exist.
         record Missing() implements ReadOutcome {}
 
-        /// The file is not what was written.
+        /// The file is corrupt or has an unsupported version.
         ///
-        /// @param reason for the log and the operator
+        /// @param reason a description for log and error messages
         record Corrupt(String reason) implements ReadOutcome {}
     }
 
-    /// The file's name.
     public Path path() {
         return directory.resolve(name);
     }
 
-    /// Replaces the content. Durable on return. When it throws, old or new content is there.
+    /// Replaces the content. Durable on return. If this throws, the file has either its old or its
+    /// new content.
     public void write(byte[] payload) {
         replace(disk, directory, name, ChecksummedFrame.encode(kind, version, payload));
     }
 
-    /// Replaces the content. Durable once the directory is synced. When it throws, old or new
-    /// content is there.
+    /// Like [#write], but the change is durable only once the caller has synced the directory.
     public void writeUnsynced(byte[] payload) {
         writeAndRename(
                 disk, directory, name, ChecksummedFrame.encode(kind, version, payload), true);
     }
 
-    /// Writes the first content. After a crash the file may also be damaged: only for what can be
-    /// found out in another way.
+    /// Writes the initial content without flushing it. The file may be corrupt after a crash, so
+    /// use this only for data that can be rebuilt.
     public void writeUnflushed(byte[] payload) {
         writeAndRename(
                 disk, directory, name, ChecksummedFrame.encode(kind, version, payload), false);
     }
 
-    /// Reads the content. A file that a newer program wrote counts as corrupt, and says so.
+    /// Reads the content. A file with a newer payload version is reported as corrupt, with that
+    /// reason.
     public ReadOutcome read() {
         var bytes = readBytes(disk, path(), MAX_FILE_BYTES);
         if (bytes.isEmpty()) {
@@ -96,14 +95,15 @@ public final class CheckpointFile {
                     new ReadOutcome.Corrupt(reason);
             case ChecksummedFrame.DecodeResult.UnsupportedVersion(var foundVersion) ->
                     new ReadOutcome.Corrupt(
-                            "written by a newer version: layout "
+                            "the file was written by a newer version of Weir: its format version is"
+                                    + " "
                                     + foundVersion
-                                    + ", this program reads up to "
+                                    + ", and the highest supported is "
                                     + version);
         };
     }
 
-    /// Removes the file, if it is there. Durable on return.
+    /// Deletes the file if it exists. Durable on return.
     public void delete() {
         if (disk.exists(path())) {
             disk.delete(path());
@@ -111,7 +111,7 @@ public final class CheckpointFile {
         }
     }
 
-    /// Replaces a file by these bytes, framed already. Durable on return.
+    /// Atomically replaces a file with `bytes`, without adding a frame. Durable on return.
     public static void replace(Disk disk, Path directory, String name, byte[] bytes) {
         writeAndRename(disk, directory, name, bytes, true);
         disk.syncDirectory(directory);
@@ -132,9 +132,10 @@ public final class CheckpointFile {
         disk.rename(tmp, directory.resolve(name));
     }
 
-    /// Reads a whole small file.
+    /// Reads a whole file.
     ///
-    /// @return empty if there is none; of a file that is too large, one byte more than is allowed
+    /// @return empty if the file does not exist; the first `maxBytes + 1` bytes if it is larger
+    ///   than `maxBytes`
     public static Optional<byte[]> readBytes(Disk disk, Path file, int maxBytes) {
         if (!disk.exists(file)) {
             return Optional.empty();

@@ -5,21 +5,22 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/// A checksummed, versioned envelope around a few bytes that are stored or sent as a whole.
+/// Encodes and decodes the envelope of checkpoint files and producer snapshots, which adds a type,
+/// a version and a CRC to a payload.
 ///
-/// Big-endian. Positions and sizes in bytes.
+/// All fields are big-endian. Offsets and sizes are in bytes.
 ///
-/// | offset | size | field           | note                                             |
-/// |-------:|-----:|-----------------|--------------------------------------------------|
-/// |      0 |    4 | `magic`         | `WEIR` in ASCII                                  |
-/// |      4 |    4 | `kind`          | four ASCII letters; a file under a wrong name is found |
-/// |      8 |    4 | `version`       | of the payload's layout, from 1                  |
-/// |     12 |    4 | `payloadLength` |                                                  |
-/// |     16 |    … | payload         |                                                  |
-/// |      … |    4 | `crc`           | CRC-32C of everything before it                  |
+/// | offset | size | field           | note                                                       |
+/// |-------:|-----:|-----------------|------------------------------------------------------------|
+/// |      0 |    4 | `magic`         | `WEIR` in ASCII                                            |
+/// |      4 |    4 | `kind`          | four ASCII letters; detects a file under the wrong name    |
+/// |      8 |    4 | `version`       | payload version, from 1                                    |
+/// |     12 |    4 | `payloadLength` |                                                            |
+/// |     16 |    … | payload         |                                                            |
+/// |      … |    4 | `crc`           | CRC-32C of all preceding bytes                             |
 public final class ChecksummedFrame {
 
-    /// Largest payload, in bytes. Bounds what a length that was read may ask for.
+    /// The maximum payload size in bytes, which also bounds the memory allocated to read a frame.
     public static final int MAX_PAYLOAD_BYTES = 64 << 20;
 
     private static final int MAGIC = 0x57454952;
@@ -28,34 +29,41 @@ public final class ChecksummedFrame {
 
     private ChecksummedFrame() {}
 
-    /// What bytes turned out to be.
+    /// The result of decoding a frame.
     public sealed interface DecodeResult {
 
-        /// The bytes are whole.
+        /// The frame is valid.
         ///
-        /// @param version of the payload's layout; at most the one the reader knows
-        /// @param payload the payload, position 0
+        /// @param version the payload version, at most the highest that the caller supports
+        /// @param payload the payload, at position 0
         record Valid(int version, ByteBuffer payload) implements DecodeResult {}
 
-        /// The bytes are not what was written.
+        /// The frame is corrupt.
         ///
-        /// @param reason for the log and the operator
+        /// @param reason a description for log and error messages
         record Corrupt(String reason) implements DecodeResult {}
 
-        /// A newer program wrote the bytes.
+        /// The frame was written by a newer version of Weir.
         ///
-        /// @param version of the payload's layout
+        /// @param version the payload version
         record UnsupportedVersion(int version) implements DecodeResult {}
     }
 
-    /// Wraps a payload.
+    /// Wraps a payload in a frame.
     ///
-    /// @param kind four ASCII letters
-    /// @param version of the payload's layout, from 1
+    /// @param kind four ASCII letters that identify the type of payload
+    /// @param version the payload version, from 1
     public static byte[] encode(String kind, int version, byte[] payload) {
         if (payload.length > MAX_PAYLOAD_BYTES || version < 1) {
             throw new IllegalArgumentException(
-                    kind + " version " + version + ", " + payload.length + " bytes");
+                    "cannot encode a "
+                            + kind
+                            + " frame with version "
+                            + version
+                            + " and "
+                            + payload.length
+                            + " bytes: the version must be positive and the size at most "
+                            + MAX_PAYLOAD_BYTES);
         }
         var buffer = ByteBuffer.allocate(PAYLOAD_OFFSET + payload.length + CRC_BYTES);
         buffer.putInt(MAGIC).putInt(kindCode(kind)).putInt(version).putInt(payload.length);
@@ -64,13 +72,14 @@ public final class ChecksummedFrame {
         return buffer.array();
     }
 
-    /// Unwraps a payload. Never throws for what the bytes hold.
+    /// Validates a frame and extracts its payload. Invalid input is reported in the result and
+    /// never thrown.
     ///
-    /// @param kind the kind the caller expects
-    /// @param maxVersion the newest layout the caller reads
+    /// @param kind the expected type of payload
+    /// @param maxVersion the highest payload version that the caller supports
     public static DecodeResult decode(String kind, int maxVersion, byte[] bytes) {
         if (bytes.length < PAYLOAD_OFFSET + CRC_BYTES) {
-            return new DecodeResult.Corrupt(bytes.length + " bytes are too few");
+            return new DecodeResult.Corrupt("the file is too short: " + bytes.length + " bytes");
         }
         var buffer = ByteBuffer.wrap(bytes);
         var magic = buffer.getInt();
@@ -78,21 +87,25 @@ public final class ChecksummedFrame {
         var version = buffer.getInt();
         var payloadLength = buffer.getInt();
         if (magic != MAGIC || actualKind != kindCode(kind)) {
-            return new DecodeResult.Corrupt("does not begin as a " + kind + " file");
+            return new DecodeResult.Corrupt("the file does not start with a " + kind + " header");
         }
         if (payloadLength != bytes.length - PAYLOAD_OFFSET - CRC_BYTES) {
             return new DecodeResult.Corrupt(
-                    "payload of " + payloadLength + " bytes in a file of " + bytes.length);
+                    "the payload length "
+                            + payloadLength
+                            + " does not match the file size of "
+                            + bytes.length
+                            + " bytes");
         }
         var crcOffset = bytes.length - CRC_BYTES;
         var stored = buffer.getInt(crcOffset);
         var actual = crc(bytes, crcOffset);
         if (stored != actual) {
             return new DecodeResult.Corrupt(
-                    String.format("crc expected %08x, found %08x", stored, actual));
+                    String.format("CRC mismatch: stored %08x, computed %08x", stored, actual));
         }
         if (version < 1) {
-            return new DecodeResult.Corrupt("version " + version);
+            return new DecodeResult.Corrupt("invalid format version " + version);
         }
         if (version > maxVersion) {
             return new DecodeResult.UnsupportedVersion(version);
@@ -103,7 +116,8 @@ public final class ChecksummedFrame {
 
     private static int kindCode(String kind) {
         if (kind.length() != Integer.BYTES) {
-            throw new IllegalArgumentException("kind " + kind);
+            throw new IllegalArgumentException(
+                    "the frame kind must have four characters, but is '" + kind + "'");
         }
         var code = 0;
         for (var i = 0; i < Integer.BYTES; i++) {

@@ -10,48 +10,55 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The file `failed` of a log directory: an I/O error stopped it, and nobody has looked at the disk
-/// since. Text, one line: the first error. When it was is the file's own time.
+/// Reads and writes the marker files that record an I/O error in a data directory, so that a
+/// restarted node does not trust data that may never have reached the disk.
 ///
-/// The system marks pages that a flush could not write clean. A process that starts again reads
-/// them from memory, flushes them with success, and would take them for durable; this file keeps it
-/// from that. An operator removes it. A second file, `unproven`, stays until the logs were
-/// recovered accordingly: what lies above their recovery points is not taken for durable.
+/// After a failed flush, the kernel marks the unwritten pages clean. A restarted process would read
+/// them from the page cache, flush them successfully and wrongly consider them durable. Two files
+/// prevent this:
 ///
-/// **Threading:** one writer.
+/// - `failed` keeps the directory from being opened until an operator removes it.
+/// - `unproven` remains until the logs have been recovered without treating data above their
+///   recovery points as durable.
+///
+/// Each contains the first error as one line of text. The file's modification time is the time of
+/// the failure.
+///
+/// Not thread-safe: there must be a single writer per directory.
 public final class DiskFailureMarker {
 
-    /// Name of the file.
+    /// The name of the marker that an operator must remove.
     public static final String FILE = "failed";
 
-    /// Name of the file that stays when an operator has removed the other.
+    /// The name of the marker that remains until the logs have been recovered.
     public static final String UNVERIFIED_FILE = "unproven";
 
     private static final int MAX_TEXT_BYTES = 1024;
 
     private DiskFailureMarker() {}
 
-    /// Writes it as well as a failed disk allows: even where its flush fails, the next process of
-    /// the same system finds it. Throws nothing that the disk does.
+    /// Writes both markers on a best-effort basis, ignoring I/O errors. Even if the flush fails, a
+    /// process that starts before the next reboot finds them in the page cache.
     ///
-    /// @param disk the one that failed, not one that refuses everything since
+    /// @param disk the underlying disk, not the fail-stop wrapper, which rejects all writes after
+    ///   the failure
     public static void write(Disk disk, Path directory, String reason) {
         for (var name : List.of(UNVERIFIED_FILE, FILE)) {
             try {
                 writeFile(disk, directory.resolve(name), reason);
             } catch (LogException _) {
-                // The disk is broken: whoever uses it knows already.
+                // The disk has failed, and that has already been reported.
             }
         }
         try {
             disk.syncDirectory(directory);
         } catch (LogException _) {
-            // As above.
+            // The disk has failed, and that has already been reported.
         }
     }
 
-    /// Says of a directory that works again, and could keep no mark when it failed, that its logs
-    /// have to be recovered accordingly. Durable on return.
+    /// Writes only the `unproven` marker, for a directory that works again but could not record its
+    /// failure at the time. Durable on return.
     public static void markUnverified(Disk disk, Path directory, String reason) {
         writeFile(disk, directory.resolve(UNVERIFIED_FILE), reason);
         disk.syncDirectory(directory);
@@ -69,18 +76,18 @@ public final class DiskFailureMarker {
         }
     }
 
-    /// Whether the directory failed, and its logs were not recovered since.
+    /// Returns whether the directory has failed and its logs have not been recovered since.
     public static boolean isUnverified(Disk disk, Path directory) {
         return disk.exists(directory.resolve(UNVERIFIED_FILE));
     }
 
-    /// The logs were recovered. Durable on return.
+    /// Removes the `unproven` marker after the logs have been recovered. Durable on return.
     public static void markVerified(Disk disk, Path directory) {
         disk.delete(directory.resolve(UNVERIFIED_FILE));
         disk.syncDirectory(directory);
     }
 
-    /// The error that the file names; empty where there is no such file.
+    /// Returns the error recorded in the `failed` marker, or empty if there is no marker.
     public static Optional<String> read(Disk disk, Path directory) {
         return CheckpointFile.readBytes(disk, directory.resolve(FILE), MAX_TEXT_BYTES)
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8));

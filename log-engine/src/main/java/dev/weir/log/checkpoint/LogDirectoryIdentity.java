@@ -10,61 +10,59 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/// Whose a log directory is: the file `meta.properties` in it, written once, by `format`.
+/// The content of a data directory's `meta.properties` file, which binds the directory to a cluster
+/// and a node. It is written once, when the directory is formatted.
 ///
-/// Text, one `key=value` a line, in this order: `version`, `cluster.id`, `node.id`, `directory.id`,
-/// `crc32c` (hexadecimal, of all lines before it).
+/// The file is text with one `key=value` per line, in this order: `version`, `cluster.id`,
+/// `node.id`, `directory.id` and `crc32c` (the hexadecimal checksum of the preceding lines).
 ///
-/// @param clusterId the cluster whose records it holds
-/// @param nodeId the node that may use it, from 0
-/// @param directoryId random; what the metadata knows the directory by (KIP-858), so a directory
-///   that was wiped comes back as another one
+/// @param clusterId the cluster to which the directory belongs
+/// @param nodeId the node that may use the directory, not negative
+/// @param directoryId the random ID of the directory in the cluster metadata (KIP-858); a wiped
+///   directory gets a new one
 public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId) {
 
-    /// Name of the file.
     public static final String FILE = "meta.properties";
 
     private static final String VERSION = "1";
     private static final String CRC_KEY = "crc32c";
     private static final int MAX_FILE_BYTES = 4096;
 
-    /// Refuses a negative node id.
+    /// Rejects a negative node ID with an [IllegalArgumentException].
     public LogDirectoryIdentity {
         if (nodeId < 0) {
             throw new IllegalArgumentException("nodeId " + nodeId + " < 0");
         }
     }
 
-    /// What a directory says about itself.
+    /// The result of reading a directory's identity.
     public sealed interface ReadOutcome {
 
-        /// It is formatted.
-        ///
-        /// @param identity what it says
+        /// The directory is formatted.
         record Present(LogDirectoryIdentity identity) implements ReadOutcome {}
 
-        /// It was never formatted, or was wiped.
+        /// The directory was never formatted, or was wiped.
         record Missing() implements ReadOutcome {}
 
-        /// The file is not what was written.
+        /// The file is corrupt or has an unsupported version.
         ///
-        /// @param reason for the operator
+        /// @param reason a description for the operator
         record Corrupt(String reason) implements ReadOutcome {}
 
-        /// It belongs to another cluster or node.
+        /// The directory belongs to another cluster or node.
         ///
-        /// @param identity what it says
-        /// @param reason for the operator: expected and found
+        /// @param identity the identity found in the file
+        /// @param reason a description for the operator, with the expected and the actual ID
         record Foreign(LogDirectoryIdentity identity, String reason) implements ReadOutcome {}
     }
 
-    /// Gives a directory its identity. Durable on return.
+    /// Formats an existing directory by writing this identity to it. Durable on return.
     ///
-    /// @param directory exists
-    /// @throws IllegalStateException if it has one, whatever it says
+    /// @throws IllegalStateException if the directory already has an identity file, even a corrupt
+    ///   one
     public void writeTo(Disk disk, Path directory) {
         if (disk.exists(directory.resolve(FILE))) {
-            throw new IllegalStateException("already formatted: " + directory);
+            throw new IllegalStateException("the directory is already formatted: " + directory);
         }
         var lines =
                 "version=%s\ncluster.id=%s\nnode.id=%s\ndirectory.id=%s\n"
@@ -73,17 +71,15 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
         CheckpointFile.replace(disk, directory, FILE, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// Reads a directory's identity, whosever it is.
+    /// Reads a directory's identity without checking to which cluster and node it belongs.
     public static ReadOutcome read(Disk disk, Path directory) {
         return CheckpointFile.readBytes(disk, directory.resolve(FILE), MAX_FILE_BYTES)
                 .map(bytes -> parse(new String(bytes, StandardCharsets.UTF_8)))
                 .orElseGet(ReadOutcome.Missing::new);
     }
 
-    /// Reads a directory's identity and compares it with who asks.
-    ///
-    /// @param clusterId the asking node's cluster
-    /// @param nodeId the asking node
+    /// Reads a directory's identity, and returns `Foreign` unless it belongs to the given cluster
+    /// and node.
     public static ReadOutcome read(Disk disk, Path directory, UUID clusterId, int nodeId) {
         return switch (read(disk, directory)) {
             case ReadOutcome.Present(var found) when !found.clusterId.equals(clusterId) ->
@@ -92,12 +88,16 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
                             directory
                                     + " belongs to cluster "
                                     + found.clusterId
-                                    + ", this node to "
+                                    + ", but this node belongs to cluster "
                                     + clusterId);
             case ReadOutcome.Present(var found) when found.nodeId != nodeId ->
                     new ReadOutcome.Foreign(
                             found,
-                            directory + " belongs to node " + found.nodeId + ", this is " + nodeId);
+                            directory
+                                    + " belongs to node "
+                                    + found.nodeId
+                                    + ", but this is node "
+                                    + nodeId);
             case ReadOutcome.Present present -> present;
             case ReadOutcome.Missing missing -> missing;
             case ReadOutcome.Corrupt corrupt -> corrupt;
@@ -108,12 +108,13 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
     private static ReadOutcome parse(String text) {
         var crcIndex = text.indexOf(CRC_KEY + "=");
         if (text.length() > MAX_FILE_BYTES || crcIndex < 0) {
-            return new ReadOutcome.Corrupt("no " + CRC_KEY + " line");
+            return new ReadOutcome.Corrupt("the file is too large or has no " + CRC_KEY + " line");
         }
         var lines = text.substring(0, crcIndex);
         var expected = CRC_KEY + "=" + crc(lines) + "\n";
         if (!text.substring(crcIndex).equals(expected)) {
-            return new ReadOutcome.Corrupt("the lines do not match their " + CRC_KEY);
+            return new ReadOutcome.Corrupt(
+                    "the content does not match its " + CRC_KEY + " checksum");
         }
         return parse(values(lines));
     }
@@ -122,7 +123,11 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
         var version = values.getOrDefault("version", "");
         if (!version.equals(VERSION)) {
             return new ReadOutcome.Corrupt(
-                    "version " + version + ", this program reads " + VERSION);
+                    "unsupported format version "
+                            + version
+                            + "; only version "
+                            + VERSION
+                            + " is supported");
         }
         try {
             return new ReadOutcome.Present(
@@ -131,7 +136,8 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
                             Integer.parseInt(values.getOrDefault("node.id", "")),
                             UUID.fromString(values.getOrDefault("directory.id", ""))));
         } catch (IllegalArgumentException e) {
-            return new ReadOutcome.Corrupt("values: " + e.getMessage());
+            return new ReadOutcome.Corrupt(
+                    "invalid cluster.id, node.id or directory.id: " + e.getMessage());
         }
     }
 

@@ -13,18 +13,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// One offset for each partition of a log directory, in one file.
+/// A checkpoint file with one offset for each partition of a data directory. Used for high
+/// watermarks and recovery points.
 ///
-/// Payload of the [ChecksummedFrame], big-endian: number of partitions (int32); then of each, in
-/// order, topic id (128 bit), partition (int32), offset (int64).
+/// The payload of its [ChecksummedFrame] is big-endian: the number of partitions (int32), then for
+/// each partition, in sorted order, the topic ID (128 bits), the partition (int32) and the offset
+/// (int64).
 ///
-/// **Threading:** writes are serialised by the caller.
+/// Not thread-safe: the caller must serialize writes.
 public final class OffsetCheckpoint {
 
-    /// Name of the file of high watermarks.
     public static final String HIGH_WATERMARK_FILE = "replication-offset-checkpoint";
 
-    /// Name of the file of recovery points.
     public static final String RECOVERY_POINT_FILE = "recovery-point-offset-checkpoint";
 
     private static final int VERSION = 1;
@@ -36,30 +36,31 @@ public final class OffsetCheckpoint {
         this.file = file;
     }
 
-    /// What a read found.
+    /// The result of reading the checkpoint.
     public sealed interface ReadOutcome {
 
-        /// The file is whole.
+        /// The file is valid.
         ///
-        /// @param byPartition unmodifiable
+        /// @param byPartition the offsets, unmodifiable
         record Present(SortedMap<TopicIdPartition, Long> byPartition) implements ReadOutcome {
 
-            /// Takes a copy.
+            /// Copies the map.
             public Present {
                 byPartition = Collections.unmodifiableSortedMap(new TreeMap<>(byPartition));
             }
         }
 
-        /// There is no such file.
+        /// The file does not exist.
         record Missing() implements ReadOutcome {}
 
-        /// The file is not what was written.
+        /// The file is corrupt.
         ///
-        /// @param reason for the log and the operator
+        /// @param reason a description for log and error messages
         record Corrupt(String reason) implements ReadOutcome {}
 
-        /// The offsets that may be relied on: none, unless the file is whole. Both kinds of offset
-        /// are lower bounds, so a missing one costs work at a start, never a record.
+        /// Returns the offsets, or an empty map if the file is missing or corrupt. High watermarks
+        /// and recovery points are both lower bounds, so a missing value causes extra work at
+        /// startup but does not lose records.
         default SortedMap<TopicIdPartition, Long> orEmpty() {
             return switch (this) {
                 case Present(var byPartition) -> byPartition;
@@ -68,16 +69,19 @@ public final class OffsetCheckpoint {
         }
     }
 
-    /// The high watermarks, `replication-offset-checkpoint`. A replica that restarts begins with
-    /// this one, which may be lower than what it had reached.
+    /// Returns the high watermark checkpoint of a directory. A restarted replica begins with the
+    /// checkpointed value, which may be lower than the one it had reached.
     public static OffsetCheckpoint highWatermarks(Disk disk, Path directory) {
         return new OffsetCheckpoint(
                 new CheckpointFile(disk, directory, HIGH_WATERMARK_FILE, "HWMK", VERSION));
     }
 
-    /// The recovery points: what lies below had been flushed. Written about once a second while
-    /// they move, so recovery reads at most one second of appends again. A log that is cut or reset
-    /// below its recovery point takes the lower of the two.
+    /// Returns the recovery point checkpoint of a directory. All records below a recovery point
+    /// have been flushed.
+    ///
+    /// The file is written about once per second while the offsets change, so recovery rescans
+    /// about one second of flushed appends. A truncation or reset below the recovery point lowers
+    /// it.
     public static OffsetCheckpoint recoveryPoints(Disk disk, Path directory) {
         return new OffsetCheckpoint(
                 new CheckpointFile(disk, directory, RECOVERY_POINT_FILE, "RCVP", VERSION));
@@ -97,7 +101,6 @@ public final class OffsetCheckpoint {
         file.write(payload.array());
     }
 
-    /// Reads the offsets.
     public ReadOutcome read() {
         return switch (file.read()) {
             case CheckpointFile.ReadOutcome.Missing _ -> new ReadOutcome.Missing();
@@ -114,15 +117,17 @@ public final class OffsetCheckpoint {
                 var id = TopicIdPartition.validated(topicId, payload.getInt());
                 var offset = payload.getLong();
                 if (offset < 0) {
-                    return new ReadOutcome.Corrupt(id + " has offset " + offset);
+                    return new ReadOutcome.Corrupt(
+                            "partition " + id + " has the negative offset " + offset);
                 }
                 byPartition.put(id, offset);
             }
             return payload.hasRemaining()
-                    ? new ReadOutcome.Corrupt(payload.remaining() + " bytes too many")
+                    ? new ReadOutcome.Corrupt(
+                            payload.remaining() + " unexpected bytes after the last entry")
                     : new ReadOutcome.Present(byPartition);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return new ReadOutcome.Corrupt("entries: " + e);
+            return new ReadOutcome.Corrupt("cannot decode the entries: " + e);
         }
     }
 }

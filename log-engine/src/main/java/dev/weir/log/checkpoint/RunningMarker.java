@@ -12,65 +12,65 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The file `running-marker` of a log directory: which incarnation uses it, under which boot of the
-/// system, and whether that one stopped in good order. From it a start learns how the last run
-/// ended, and the cluster whether the directory is an older copy.
+/// The `running-marker` file of a data directory, which records the incarnation (process instance)
+/// that uses the directory, the boot ID, and whether the shutdown was clean. At startup it
+/// distinguishes a clean shutdown from a process crash and a machine crash, and lets the controller
+/// detect a directory that was restored from an older copy.
 ///
 /// ```
-/// start:     previousStop() → markStarted() → register and report both
-///                           → registration confirmed → markRunning()
+/// start:     previousShutdown() → markStarted() → register and report both results
+///                               → registration confirmed → markRunning()
 /// shutdown:  everything flushed → markClean()
 /// ```
 ///
-/// What it says of the last run stays until the registration that reported it is confirmed: a
-/// second crash in between must be reported as the first one was, and nothing was appended
-/// meanwhile. But the controller may register a process that dies before it hears so. Therefore a
-/// process writes its incarnation down before it registers.
+/// The state of the previous run is kept until the registration that reports it is confirmed. A
+/// second crash before then must be reported like the first, and nothing has been appended in
+/// between. The controller may, however, register a process that dies before it receives the
+/// confirmation, so each process persists its incarnation before it registers.
 ///
-/// Payload of the [ChecksummedFrame] of kind `RUNM`, big-endian: incarnation (128 bit), directory
-/// id (128 bit), clean (int8, 0 or 1), length of the boot id (int16), boot id (UTF-8), number of
-/// incarnations that started since (int16, -1: not known; earlier versions of Weir end before it),
-/// each (128 bit).
+/// The payload of the [ChecksummedFrame] of kind `RUNM` is big-endian: the incarnation (128 bits),
+/// the directory ID (128 bits), the clean flag (int8, 0 or 1), the length of the boot ID (int16),
+/// the boot ID (UTF-8), the number of incarnations started since (int16, -1 if unknown; absent in
+/// files of earlier Weir versions), and each of those incarnations (128 bits).
 ///
-/// **Threading:** the caller serialises the calls.
+/// Not thread-safe: the caller must serialize calls.
 public final class RunningMarker {
 
-    /// Name of the file.
     public static final String FILE = "running-marker";
 
     private static final int VERSION = 1;
     private static final int FIXED_BYTES = 4 * Long.BYTES + Byte.BYTES + 2 * Short.BYTES;
 
-    /// Starts in a row without a confirmed registration that are written down; after more of them
-    /// the directory cannot tell who registered.
+    /// The maximum number of consecutive starts without a confirmed registration that are recorded.
+    /// Beyond that, the incarnation that registered last is unknown.
     private static final int MAX_STARTED = 200;
 
-    /// Of a directory that no confirmed incarnation has used.
+    /// The placeholder for a directory that no confirmed incarnation has used.
     private static final UUID NO_INCARNATION = new UUID(0, 0);
 
-    /// A boot that is none: what was not flushed may be gone.
+    /// A boot ID that matches no real boot, so that the previous run counts as a machine crash.
     private static final BootId UNKNOWN_BOOT = new BootId("unknown");
 
     private final CheckpointFile file;
     private final UUID directoryId;
     private final BootId bootId;
 
-    /// @param directoryId of the directory; a marker that names another one is not believed
-    /// @param bootId of the running system
+    /// @param directoryId the ID of the directory; a marker with a different ID is not trusted
+    /// @param bootId the boot ID of the running system
     public RunningMarker(Disk disk, Path directory, UUID directoryId, BootId bootId) {
         this.file = new CheckpointFile(disk, directory, FILE, "RUNM", VERSION);
         this.directoryId = directoryId;
         this.bootId = bootId;
     }
 
-    /// What the marker says.
+    /// The content of the marker file.
     ///
-    /// @param incarnation of the process that used the directory last
-    /// @param directoryId of the directory
-    /// @param bootId of the system then
-    /// @param clean whether everything was flushed when it stopped
-    /// @param startedIncarnations incarnations that started since, and may have registered; empty
-    ///   if that is not known
+    /// @param incarnation the last confirmed process that used the directory
+    /// @param directoryId the ID of the directory
+    /// @param bootId the boot ID at the time
+    /// @param clean whether that process flushed everything when it stopped
+    /// @param startedIncarnations the incarnations that have started since and may have registered;
+    ///   empty if unknown
     public record Marker(
             UUID incarnation,
             UUID directoryId,
@@ -85,18 +85,18 @@ public final class RunningMarker {
 
     /// How the last run on this directory ended.
     public enum PreviousShutdown {
-        /// No incarnation was ever confirmed on it.
+        /// No incarnation has ever had a confirmed registration with this directory.
         NEVER_RAN,
-        /// Everything was flushed.
+        /// The process shut down after flushing everything.
         CLEAN,
-        /// The process died, the system went on: what it wrote is in the page cache.
+        /// The process crashed without a reboot, so its writes are still in the page cache.
         PROCESS_CRASH,
-        /// The system went down too, or nothing reliable is known: what was not flushed may be
-        /// gone.
+        /// The machine was rebooted or the marker is not trustworthy, so unflushed writes may be
+        /// lost.
         MACHINE_CRASH
     }
 
-    /// How the last confirmed run ended. The answer stays the same until [#markRunning].
+    /// Returns how the last confirmed run ended. The result does not change until [#markRunning].
     public PreviousShutdown previousShutdown() {
         return switch (file.read()) {
             case CheckpointFile.ReadOutcome.Missing _ -> PreviousShutdown.NEVER_RAN;
@@ -121,7 +121,7 @@ public final class RunningMarker {
                 : PreviousShutdown.MACHINE_CRASH;
     }
 
-    /// The marker as it stands; empty if there is none or it cannot be read.
+    /// Returns the content of the marker, or empty if it is missing or corrupt.
     public Optional<Marker> read() {
         return switch (file.read()) {
             case CheckpointFile.ReadOutcome.Missing _, CheckpointFile.ReadOutcome.Corrupt _ ->
@@ -130,11 +130,11 @@ public final class RunningMarker {
         };
     }
 
-    /// Says that this incarnation is about to register. To be called before it does. Durable on
-    /// return; [#previousShutdown] stays what it is.
+    /// Records that this incarnation is about to register. Must be called before the registration.
+    /// Durable on return; does not change [#previousShutdown].
     ///
-    /// @return incarnations of which one registered last with this directory, this one included;
-    ///   empty if that is not known
+    /// @return the incarnations that may have been the last to register with this directory,
+    ///   including this one; empty if they are unknown
     public List<UUID> markStarted(UUID incarnation) {
         var last = lastRun();
         var incarnations = new ArrayList<UUID>();
@@ -176,14 +176,14 @@ public final class RunningMarker {
         return new Marker(NO_INCARNATION, directoryId, UNKNOWN_BOOT, false, Optional.empty());
     }
 
-    /// Says that this incarnation runs. To be called when its registration, which reported
-    /// [#previousShutdown], is confirmed, and before anything is appended. Durable on return.
+    /// Records that this incarnation is running. Call it after the registration that reported
+    /// [#previousShutdown] is confirmed, and before anything is appended. Durable on return.
     public void markRunning(UUID incarnation) {
         write(new Marker(incarnation, directoryId, bootId, false, Optional.of(List.of())));
     }
 
-    /// Says that this incarnation stopped and everything is flushed. Durable on return. Not to be
-    /// called by an incarnation that was never confirmed.
+    /// Records a clean shutdown, after everything has been flushed. Durable on return. An
+    /// incarnation whose registration was never confirmed must not call this.
     public void markClean(UUID incarnation) {
         write(new Marker(incarnation, directoryId, bootId, true, Optional.of(List.of())));
     }

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The small files of a log directory: each is replaced as a whole, carries a checksum and a
-/// version, and says by type whether it is missing, corrupt or somebody else's.
+/// Checkpoint and marker files of a data directory, such as high watermarks, recovery points and
+/// the clean-shutdown marker.
 ///
-/// No file is owned here: the caller decides when one is written, and by which thread. The package
-/// must not know segments or batches.
+/// [CheckpointFile] replaces a file atomically and wraps its content in a [ChecksummedFrame], which
+/// has a checksum and a version. [OffsetCheckpoint] and [RunningMarker] are built on it;
+/// [LogDirectoryIdentity] and [DiskFailureMarker] are text files. Reads return a result type that
+/// distinguishes missing and corrupt files.
+///
+/// Callers decide when and on which thread a file is written. This package must not depend on
+/// segments or batches.
 @NullMarked
 package dev.weir.log.checkpoint;
 

@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// A segment that is being written to take the place of others, under names that mean nothing yet.
+/// A new segment that compaction writes to replace one or more old segments. Its files have
+/// temporary `.cleaned` names until it is installed.
 ///
-/// **Threading:** the pass; [#install] on the log's turn.
+/// Not thread-safe. The compaction task writes it; the log's writer then calls [#install].
 public final class CleanedSegment {
 
     private static final int BUFFER_BYTES = 1 << 20;
@@ -42,7 +43,7 @@ public final class CleanedSegment {
         this.index = index;
     }
 
-    /// @param first of those that it replaces: it begins where this one does
+    /// @param first the first segment to be replaced, which determines the base offset
     static CleanedSegment create(
             PartitionFiles files, LogSegment first, long nonce, int indexIntervalBytes) {
         var base = first.baseOffset();
@@ -80,14 +81,15 @@ public final class CleanedSegment {
 
     private ByteBuffer buffer() {
         if (buffer == null) {
-            throw new IllegalStateException("finished: " + log);
+            throw new IllegalStateException(
+                    "cannot write to the compacted segment, which is already finished: " + log);
         }
         return buffer;
     }
 
-    /// Writes what is left, and the sidecar. Durable on return.
+    /// Writes the buffered batches and the sidecar. Durable on return.
     ///
-    /// @param endOffset exclusive end of the offsets that it stands for
+    /// @param endOffset the exclusive end of the offset range that the segment covers
     void finish(PartitionFiles files, long endOffset) {
         writeBuffered();
         buffer = null;
@@ -99,7 +101,7 @@ public final class CleanedSegment {
                 .close();
     }
 
-    /// Gives it up, unless it has its place.
+    /// Deletes the temporary files, unless the segment has been installed.
     void discard(PartitionFiles files) {
         if (isInstalled) {
             return;
@@ -111,17 +113,18 @@ public final class CleanedSegment {
                     files.context().disk().delete(path);
                 }
             } catch (LogException _) {
-                // The next opening finds it by its name.
+                // Recovery deletes leftover `.cleaned` files.
             }
         }
     }
 
-    /// Gives the files their names, over those of the first segment that it replaces. Renames only:
-    /// nothing is durable on return.
+    /// Renames the files over those of the first replaced segment, and returns the new segment. The
+    /// renames are not durable on return.
     public LogSegment install(PartitionFiles files) {
         var last = end;
         if (last == null) {
-            throw new IllegalStateException("not finished: " + log);
+            throw new IllegalStateException(
+                    "cannot install the compacted segment, which is not finished: " + log);
         }
         isInstalled = true;
         var disk = files.context().disk();

@@ -14,17 +14,20 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Owns what a log's compaction writes down, and with it every swap of segments:
+/// Persists the compaction progress of a log, and makes the replacement of old segments by a
+/// compacted segment (a swap) atomic across crashes.
 ///
-/// 1. the new segment's files are durable, under names that mean nothing;
-/// 2. [#planSwap] writes down what they replace: from here on a crash ends in the new segment;
-/// 3. the log renames the files, on its turn, and says so by [#markSwapApplied];
-/// 4. [#resolveSwap] makes the names durable and forgets the swap.
+/// A swap has four steps:
 ///
-/// A cut of the log ends a swap that is under way, backwards before step 3 and forwards after it.
+/// 1. The files of the new segment are made durable under temporary names.
+/// 2. [#planSwap] records which segments they replace. From here on, recovery completes the swap.
+/// 3. The log's writer renames the files and calls [#markSwapApplied].
+/// 4. [#resolveSwap] makes the renames durable and removes the swap from the checkpoint.
 ///
-/// **Threading:** any thread; [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are the log's
-/// turn's and never wait.
+/// A truncation of the log rolls a pending swap back before step 3, and completes it afterwards.
+///
+/// Thread-safe. [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called by the log's
+/// writer and never block.
 public final class CompactionCheckpoint {
 
     private static final String NAME = "compaction";
@@ -39,9 +42,9 @@ public final class CompactionCheckpoint {
     private volatile boolean isStarted;
     private volatile boolean isApplied;
 
-    /// Reads what is there, which recovery has settled.
+    /// Loads the checkpoint. [#recover] must have run before.
     ///
-    /// @param endOffset of the log that was recovered
+    /// @param endOffset the end offset of the recovered log
     public CompactionCheckpoint(PartitionFiles files, long endOffset) {
         this.files = files;
         this.disk = files.context().disk();
@@ -57,13 +60,14 @@ public final class CompactionCheckpoint {
         return switch (file.read()) {
             case CheckpointFile.ReadOutcome.Present(_, var payload) ->
                     CompactionState.decode(payload);
-            // Without it everything is compacted once more.
+            // Without the checkpoint, the whole log is compacted again.
             case CheckpointFile.ReadOutcome.Missing _, CheckpointFile.ReadOutcome.Corrupt _ ->
                     CompactionState.NONE;
         };
     }
 
-    /// Ends a swap that a crash interrupted. Before a log's files are looked at.
+    /// Completes a swap that a crash interrupted. Must be called before recovery scans the
+    /// segments.
     public static void recover(PartitionFiles files) {
         var file = file(files);
         var state = read(file);
@@ -75,7 +79,7 @@ public final class CompactionCheckpoint {
                         });
     }
 
-    /// Does what is left of a swap. Each step may have been done, and may be done again.
+    /// Performs the remaining steps of a swap. Idempotent.
     private static void completeSwap(PartitionFiles files, Swap swap) {
         var disk = files.context().disk();
         var first = swap.baseOffsets().getFirst();
@@ -95,13 +99,13 @@ public final class CompactionCheckpoint {
         files.syncEntries(false);
     }
 
-    /// Where a file lies until it takes another's place.
+    /// Returns the temporary name of the file that will replace `path`.
     static Path cleanedPath(Path path, long nonce) {
         return path.resolveSibling(
                 "%s.%016x%s".formatted(path.getFileName(), nonce, SegmentFileNames.CLEANED));
     }
 
-    /// What is written down.
+    /// Returns the persisted state.
     public CompactionState state() {
         lock.lock();
         try {
@@ -111,7 +115,7 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// The generation of the log that swaps may belong to.
+    /// Returns the current generation, which each truncation or reset of the log increments.
     long generation() {
         lock.lock();
         try {
@@ -121,9 +125,10 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// Writes down what is about to be replaced. Durable on return.
+    /// Records the segments that are about to be replaced. Durable on return.
     ///
-    /// @return `false` if the log was cut since: nothing was written
+    /// @return `false`, without writing anything, if the log has been truncated since
+    ///   `expectedGeneration`
     boolean planSwap(long expectedGeneration, Swap swap) {
         lock.lock();
         try {
@@ -140,23 +145,23 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// Whether a swap is still to be made.
+    /// Returns whether this swap is planned and has not been started or cancelled.
     public boolean isPlanned(Swap swap) {
         return swap.equals(planned) && !isStarted;
     }
 
-    /// Files are about to be renamed. If that fails half-way, the next start does the rest.
+    /// Marks the start of the renames. If they fail partway, the next recovery completes them.
     public void markSwapStarted() {
         isStarted = true;
     }
 
-    /// The files have their names.
+    /// Marks the renames as complete.
     public void markSwapApplied() {
         isApplied = true;
     }
 
-    /// Ends the swap that is under way: for good if it was applied, else as if it had never been.
-    /// Waits for the disk.
+    /// Ends the pending swap: commits it if it was applied, and rolls it back if it was not
+    /// started. A partially applied swap is left to recovery. Blocks on disk I/O.
     void resolveSwap() {
         lock.lock();
         try {
@@ -187,7 +192,7 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// Notes a pass over the log.
+    /// Persists a completed pass, unless the log has been truncated since `expectedGeneration`.
     void recordPass(long expectedGeneration, Pass pass) {
         lock.lock();
         try {
@@ -199,10 +204,11 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// The log is about to be cut: no swap is under way on return, and none that was begun before
-    /// will be. Waits for the disk where one was.
+    /// Prepares for a truncation: resolves the pending swap and prevents running compactions from
+    /// planning another. Blocks on disk I/O if the state changes.
     ///
-    /// @param endOffset what lies above it is new from now on
+    /// @param endOffset the new log end offset; records appended from here on count as not
+    ///   compacted
     public void beginGeneration(long endOffset) {
         lock.lock();
         try {

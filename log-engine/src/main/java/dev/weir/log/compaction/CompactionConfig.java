@@ -1,37 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-/// How a log is compacted: of the records of a key only the last one stays.
+/// The compaction settings of a log. Compaction keeps only the latest record of each key.
 ///
-/// @param isEnabled whether it is; `cleanup.policy`
-/// @param deleteRetentionMs how long a record without a value stays after everything before it was
-///   compacted, so that readers on their way see it; `delete.retention.ms`
-/// @param minLagMs records younger than this stay as they are; `min.compaction.lag.ms`
-/// @param maxLagMs a segment is sealed and compacted this long after its first append, however
-///   little of the log is new; `max.compaction.lag.ms`; [#NO_MAX_LAG] for no limit
+/// @param isEnabled whether the log is compacted (`cleanup.policy`)
+/// @param deleteRetentionMs how long a tombstone is kept after the log up to it was compacted, so
+///   that lagging consumers see it (`delete.retention.ms`)
+/// @param minLagMs the minimum age of a record before it is compacted (`min.compaction.lag.ms`)
+/// @param maxLagMs the time after its first append at which a segment is sealed and compacted,
+///   regardless of the dirty ratio (`max.compaction.lag.ms`); [#NO_MAX_LAG] for no limit
 public record CompactionConfig(
         boolean isEnabled, long deleteRetentionMs, long minLagMs, long maxLagMs) {
 
     /// The value of [#maxLagMs] that sets no deadline.
     public static final long NO_MAX_LAG = Long.MAX_VALUE;
 
-    /// Records stay.
+    /// Compaction is disabled.
     public static final CompactionConfig OFF = new CompactionConfig(false, 0, 0, NO_MAX_LAG);
 
-    /// Refuses what has no meaning.
+    /// Rejects negative times and a `maxLagMs` of 0 with an [IllegalArgumentException].
     public CompactionConfig {
         if (deleteRetentionMs < 0 || minLagMs < 0 || maxLagMs < 1) {
             throw new IllegalArgumentException(
-                    "tombstoneMs "
+                    "invalid compaction settings: deleteRetentionMs "
                             + deleteRetentionMs
-                            + ", lagMs "
+                            + ", minLagMs "
                             + minLagMs
                             + ", maxLagMs "
                             + maxLagMs);
         }
     }
 
-    /// Whether the log is compacted by a deadline.
+    /// Returns whether compaction is enabled and has a deadline.
     public boolean hasMaxLag() {
         return isEnabled && maxLagMs != NO_MAX_LAG;
     }

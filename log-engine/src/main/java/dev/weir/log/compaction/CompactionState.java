@@ -6,47 +6,52 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What is written down of a log's compaction.
+/// The persisted compaction state of a log: up to which offsets it was compacted and when, and the
+/// segment replacement that is in progress, if any.
 ///
 /// | size | field |
 /// |-----:|---|
-/// | 4 | number of passes, oldest first; each: |
-/// | 8, 8 | end offset, time of its end in milliseconds since the Unix epoch |
-/// | 4 | number of segments of a swap that is under way; 0 for none; then: |
-/// | 8 | nonce in the names of the files that take their place |
-/// | 8 | base offset of each, lowest first |
+/// | 4 | number of passes; for each, oldest first: |
+/// | 8, 8 | end offset, time in milliseconds since the Unix epoch |
+/// | 4 | number of segments in the pending swap, or 0; if there is a swap: |
+/// | 8 | nonce in the names of the replacement files |
+/// | 8 | base offset of each replaced segment, ascending |
 ///
-/// @param passes rising ends: below it, each key had only one record at that time
-/// @param swap what is under way
+/// @param passes the completed passes, by ascending end offset; at the time of a pass, each key had
+///   only one record below its end offset
+/// @param swap the pending swap
 public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
 
-    /// More are thinned out: a tombstone then stays longer than it has to.
+    /// Beyond this number, passes are dropped, which only delays the removal of tombstones.
     private static final int MAX_PASSES = 64;
 
     static final CompactionState NONE = new CompactionState(List.of(), Optional.empty());
 
-    /// A pass over the log.
+    /// A completed compaction pass.
     ///
-    /// @param endOffset exclusive
-    /// @param timeMs when it was done, wall time
+    /// @param endOffset the end of the compacted range, exclusive
+    /// @param timeMs the wall-clock time at which the pass began
     public record Pass(long endOffset, long timeMs) {}
 
-    /// Segments that one file takes the place of. It gets the name of the first.
+    /// The replacement of consecutive segments by one compacted segment, which takes the name of
+    /// the first.
     ///
-    /// @param baseOffsets rising, at least one
+    /// @param nonce the random number in the names of the temporary files
+    /// @param baseOffsets the base offsets of the replaced segments, ascending; at least one
     public record Swap(long nonce, List<Long> baseOffsets) {}
 
-    /// Takes copies.
+    /// Copies the list.
     public CompactionState {
         passes = List.copyOf(passes);
     }
 
-    /// Exclusive end of what was compacted.
+    /// Returns the exclusive end of the compacted range, which is the first dirty offset.
     public long cleanedEndOffset() {
         return passes.isEmpty() ? 0 : passes.getLast().endOffset();
     }
 
-    /// Tombstones below it have been seen by everybody who is to see them.
+    /// Returns the offset below which tombstones can be removed, because that range was compacted
+    /// at least `deleteRetentionMs` ago.
     public long tombstoneHorizon(long nowMs, long deleteRetentionMs) {
         return passes.stream()
                 .filter(pass -> nowMs - pass.timeMs() >= deleteRetentionMs)
@@ -69,7 +74,8 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
         return new CompactionState(next, swap);
     }
 
-    /// The inner pass that is missed least: its neighbours are closest in time.
+    /// Returns the index of the pass, other than the first and last, whose neighbors are closest in
+    /// time.
     private static int mostRedundantPass(List<Pass> passes) {
         var found = 1;
         var shortestMs = Long.MAX_VALUE;
@@ -83,7 +89,7 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
         return found;
     }
 
-    /// What still holds once a log was cut.
+    /// Returns the state without the passes that end above `endOffset`.
     CompactionState truncatedTo(long endOffset) {
         return new CompactionState(
                 passes.stream().filter(pass -> pass.endOffset() <= endOffset).toList(), swap);

@@ -23,28 +23,30 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntConsumer;
 
-/// One pass over a log's sealed segments, in pieces: each [#run] reads and writes until a new
-/// segment is ready to take the place of old ones, and the log then makes the swap on its turn.
+/// Runs one compaction pass over the sealed segments of a log, in steps. Each [#run] produces one
+/// compacted segment, which the log's writer swaps in before the next step.
 ///
-/// The first piece notes the newest offset of each key in the part that no pass has seen, as far as
-/// memory reaches. Then every segment below is written anew without the records that have a newer
-/// one, neighbours joined up to a segment's size.
+/// The first step builds an [OffsetMap] of the latest offset of each key in the dirty part of the
+/// log, until the map is full. The segments up to that point are then rewritten without superseded
+/// records, and adjacent segments are merged up to the segment size.
 ///
-/// **Threading:** `run` on a thread that may wait for the disk, one call at a time; [#cancel] by
-/// any; the rest on the log's turn, between calls.
+/// `run` blocks on disk I/O and must not be called concurrently. [#cancel] is thread-safe. The
+/// log's writer calls all other methods, between steps.
 public final class CompactionTask implements Runnable {
 
-    /// What a pass is told.
+    /// The inputs of a compaction pass.
     ///
-    /// @param segments sealed and durable, lowest first, without a gap; held until the pass is over
-    /// @param offsetMapBytes memory for keys
-    /// @param segmentBytes how large a joined segment may be
-    /// @param indexIntervalBytes between index entries
-    /// @param deleteRetentionMs see [dev.weir.log.compaction.CompactionConfig]
-    /// @param producerLastOffsets last offsets of the newest batch of each producer: such a batch
-    ///   stays, if need be without records, for followers to learn its sequences from
-    /// @param nowMs wall time
-    /// @param throttle told of bytes read, and may wait
+    /// @param segments consecutive sealed and durable segments in offset order, already retained;
+    ///   the task releases them when the pass ends
+    /// @param offsetMapBytes the memory for the [OffsetMap]
+    /// @param segmentBytes the maximum size of a merged segment
+    /// @param indexIntervalBytes the number of bytes between index entries
+    /// @param deleteRetentionMs see [CompactionConfig#deleteRetentionMs]
+    /// @param producerLastOffsets the last offset of each producer's latest batch. Such a batch is
+    ///   kept even if it becomes empty, so that followers can rebuild the producer's sequence
+    ///   numbers.
+    /// @param nowMs the wall-clock time
+    /// @param throttle receives the number of bytes read, and may block to limit the rate
     public record Parameters(
             List<LogSegment> segments,
             int offsetMapBytes,
@@ -55,9 +57,9 @@ public final class CompactionTask implements Runnable {
             long nowMs,
             IntConsumer throttle) {}
 
-    /// A segment that is ready.
+    /// A compacted segment that is ready to be installed.
     ///
-    /// @param replaced lowest first
+    /// @param replaced the segments that it replaces, in offset order
     public record PendingSwap(List<LogSegment> replaced, CleanedSegment cleaned, Swap swap) {}
 
     private final PartitionFiles files;
@@ -68,11 +70,11 @@ public final class CompactionTask implements Runnable {
     private @Nullable OffsetMap offsetMap;
     private @Nullable Iterator<List<LogSegment>> groups;
 
-    /// Tombstones below it have been seen by everybody who is to see them, and nothing is left
-    /// below them that they would have to hide.
+    /// Tombstones below this offset can be removed: their retention has expired, and no record that
+    /// they delete remains.
     private long tombstoneHorizon;
 
-    /// Of the batch before.
+    /// The leader epoch of the previous batch.
     private int leaderEpoch = -1;
 
     private long scannedEndOffset;
@@ -83,7 +85,7 @@ public final class CompactionTask implements Runnable {
     private boolean madeProgress;
     private volatile boolean isCancelled;
 
-    /// On the log's turn.
+    /// Creates a pass. Must be called by the log's writer.
     public CompactionTask(
             PartitionFiles files, CompactionCheckpoint checkpoint, Parameters parameters) {
         this.files = files;
@@ -95,32 +97,33 @@ public final class CompactionTask implements Runnable {
                 initialState.tombstoneHorizon(parameters.nowMs(), parameters.deleteRetentionMs());
     }
 
-    /// Whether it has come to something: after one that has not, the next would not either.
+    /// Returns whether the pass advanced the compacted range. If it did not, an immediate retry
+    /// would not either.
     public boolean madeProgress() {
         return madeProgress;
     }
 
-    /// When it was begun, wall time.
+    /// Returns the wall-clock time at which the pass began.
     public long startedMs() {
         return parameters.nowMs();
     }
 
-    /// Lets the present piece end soon, and makes it the last.
+    /// Stops the current step soon and ends the pass.
     public void cancel() {
         isCancelled = true;
     }
 
-    /// The segment that waits for its place; `null`: the pass is over.
+    /// Returns the segment that the last step prepared, or `null` if the pass has ended.
     public @Nullable PendingSwap pendingSwap() {
         return pendingSwap;
     }
 
-    /// Why it ended early, if the disk is to blame.
+    /// Returns the storage error that ended the pass early, if any.
     public Optional<LogException> failure() {
         return Optional.ofNullable(failure);
     }
 
-    /// Records that were left out so far.
+    /// Returns the number of records removed so far.
     public long removedRecords() {
         return removedRecords;
     }
@@ -181,7 +184,7 @@ public final class CompactionTask implements Runnable {
         return null;
     }
 
-    // ---- keys
+    // Building the offset map
 
     private void buildOffsetMap(OffsetMap map) {
         for (var segment : parameters.segments()) {
@@ -193,7 +196,7 @@ public final class CompactionTask implements Runnable {
         }
     }
 
-    /// @return `false` if memory was full, or the pass is cancelled
+    /// Adds the keys of a segment. Returns `false` if the map is full or the pass is cancelled.
     private boolean buildOffsetMap(OffsetMap map, LogSegment segment) {
         var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
         for (var position = 0; position < segment.sizeBytes(); ) {
@@ -220,16 +223,16 @@ public final class CompactionTask implements Runnable {
                 }
             }
         } catch (RecordFormatException _) {
-            // It stays as it is, and what it may hold replaces nothing.
+            // An unreadable batch is kept unchanged, and its unread records supersede nothing.
         }
         return true;
     }
 
-    // ---- segments
+    // Rewriting segments
 
-    /// Neighbours that together are no larger than a segment may be. What memory did not reach is
-    /// left for the next pass, but the segment in which it ended is of this one: some of its keys
-    /// are known.
+    /// Groups adjacent segments up to the maximum segment size. Segments beyond the offset map are
+    /// left for the next pass. The segment in which the map became full is included, because some
+    /// of its keys are in the map.
     private List<List<LogSegment>> groupSegments() {
         var groups = new ArrayList<List<LogSegment>>();
         var group = new ArrayList<LogSegment>();
@@ -252,7 +255,8 @@ public final class CompactionTask implements Runnable {
         return groups;
     }
 
-    /// @return empty if nothing would be gained, or the pass is cancelled
+    /// Compacts a group into one segment. Returns empty if nothing would change or the pass is
+    /// cancelled.
     private Optional<CleanedSegment> write(List<LogSegment> group, long nonce) {
         var cleaned =
                 CleanedSegment.create(
@@ -280,7 +284,8 @@ public final class CompactionTask implements Runnable {
         for (var position = 0; position < segment.sizeBytes() && !isCancelled; ) {
             var batch = readBatch(segment, window, position);
             position += batch.sizeBytes();
-            // No segment ends in a hole, and every replica finds the same first offset of an epoch.
+            // Keep boundary batches even if they are empty, so that no segment ends in an offset
+            // gap and all replicas derive the same start offset for each epoch.
             var isBoundary =
                     batch.leaderEpoch() != leaderEpoch
                             || (isLast && position == segment.sizeBytes());
@@ -316,7 +321,7 @@ public final class CompactionTask implements Runnable {
             }
             return retained;
         } catch (RecordFormatException _) {
-            // Nobody knows what it holds: deletions above it stay.
+            // The batch's keys are unknown, so later tombstones must be kept.
             tombstoneHorizon = Math.min(tombstoneHorizon, batch.baseOffset());
             return batch;
         }

@@ -6,11 +6,13 @@ import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/// The newest offset of each key, in bounded memory.
+/// A fixed-size hash table from record keys to their latest offsets, used by log compaction like
+/// Kafka's `SkimpyOffsetMap`.
 ///
-/// A key is known by 128 bits of its SHA-256: nobody can make a key that takes another's place.
+/// Keys are stored as 128 bits of their SHA-256 hash, so that a producer cannot craft a key that
+/// displaces another.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class OffsetMap {
 
     private static final int SLOT_LONGS = 3;
@@ -22,14 +24,14 @@ final class OffsetMap {
     private final byte[] hash = new byte[HASH_BYTES];
     private final ByteBuffer words = ByteBuffer.wrap(hash);
 
-    /// Two words of the hash, and the offset plus one; 0: a free slot.
+    /// Three longs per slot: two for the hash, then the offset plus one, or 0 if the slot is free.
     private final long[] slots;
 
     private final int mask;
     private final int maxKeys;
     private int keyCount;
 
-    /// @param bytes of memory, about
+    /// @param bytes the approximate memory limit
     OffsetMap(int bytes) {
         var count = Integer.highestOneBit(Math.max(MIN_SLOTS, bytes / SLOT_BYTES));
         this.slots = new long[count * SLOT_LONGS];
@@ -38,13 +40,13 @@ final class OffsetMap {
         try {
             this.digest = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has it", e);
+            throw new IllegalStateException("SHA-256 is not available in this JDK", e);
         }
     }
 
-    /// Notes a record. Offsets of a key come in order.
+    /// Sets the latest offset of a key. The offsets of a key must be added in ascending order.
     ///
-    /// @return `false` if there is no room for another key: nothing was noted
+    /// @return `false`, with the map unchanged, if the key is new and the map is full
     boolean put(ByteBuffer key, long offset) {
         var index = slotOf(key);
         if (slots[index + 2] == 0) {
@@ -59,18 +61,19 @@ final class OffsetMap {
         return true;
     }
 
-    /// The newest offset of a key; -1 for one that was not noted.
+    /// Returns the latest offset of a key, or -1 if it is not in the map.
     long latestOffset(ByteBuffer key) {
         return slots[slotOf(key) + 2] - 1;
     }
 
-    /// The key's slot, or the free one where it would be. Its hash is in `words` afterwards.
+    /// Returns the index of the key's slot, or of the free slot that it would use. Leaves the key's
+    /// hash in `words`.
     private int slotOf(ByteBuffer key) {
         digest.update(key.duplicate());
         try {
             digest.digest(hash, 0, HASH_BYTES);
         } catch (DigestException e) {
-            throw new IllegalStateException("the buffer is as long as the hash", e);
+            throw new IllegalStateException("failed to compute the SHA-256 hash of a key", e);
         }
         var high = words.getLong(0);
         var low = words.getLong(Long.BYTES);

@@ -5,111 +5,110 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Files and directories of one log directory, with exactly the promises that the log relies on.
+/// The file system operations that logs use, with explicit durability guarantees. Implemented for
+/// real file systems and for the simulator.
 ///
-/// | what | survives a power loss after |
+/// | change | survives a power loss once |
 /// |---|---|
-/// | bytes written to a file | [DiskFile#flush] of that file returned |
-/// | size of a file (growth and trim) | [DiskFile#flush] of that file returned |
-/// | a created, renamed or deleted entry | [#syncDirectory] of its parent returned |
+/// | bytes written to a file | [DiskFile#flush] of that file has returned |
+/// | size of a file (growth and trim) | [DiskFile#flush] of that file has returned |
+/// | a created, renamed or deleted entry | [#syncDirectory] of its parent has returned |
 ///
-/// Before that each 512-byte sector, each size and each entry survives or not on its own: nothing
-/// orders them. A rename is atomic (the old or the new name, with the old or the new file behind
-/// it); a rename across directories needs both parents synced. A process crash alone loses nothing
-/// that a call had returned for.
+/// Until then, each 512-byte sector, file size and directory entry may survive or be lost
+/// independently, in any order. A rename is atomic: either the old or the new name exists, and a
+/// replaced name refers to either the old or the new file. A rename across directories requires
+/// syncing both parents. A process crash alone loses no completed operation.
 ///
-/// **Threading:** any thread. Calls on different files run in parallel. A thread that calls is
-/// never interrupted: an interrupt would close the channel under everybody else.
+/// Thread-safe; calls on different files run in parallel. A calling thread must never be
+/// interrupted, because that would close the file channel for all threads.
 ///
-/// **Failure:** [dev.weir.log.LogException.DiskFullException] where space is missing,
-/// [dev.weir.log.LogException.ResourcesExhaustedException] where descriptors or memory are,
-/// [dev.weir.log.LogException.DiskFailedException] for every other I/O error,
-/// [dev.weir.log.LogException.MissingFileException] where a file or directory is not there.
+/// Methods throw [dev.weir.log.LogException.DiskFullException] if disk space runs out,
+/// [dev.weir.log.LogException.ResourcesExhaustedException] if file descriptors or memory run out,
+/// [dev.weir.log.LogException.MissingFileException] if a file or directory does not exist, and
+/// [dev.weir.log.LogException.DiskFailedException] for every other I/O error.
 public interface Disk {
 
-    /// Makes a new, empty file, open for reading and writing.
+    /// Creates an empty file and opens it for reading and writing.
     ///
-    /// @param file must not exist; its parent must
-    /// @throws IllegalStateException if it exists
+    /// @param file a new path in an existing directory
+    /// @throws IllegalStateException if the file exists
     DiskFile create(Path file);
 
-    /// Opens a file that exists, for reading and writing. Any number of handles may be open.
+    /// Opens an existing file for reading and writing. A file can be open more than once.
     DiskFile open(Path file);
 
-    /// Whether a file or directory of this name is there.
+    /// Returns whether a file or directory exists at this path.
     boolean exists(Path path);
 
-    /// Whether a directory of this name is there.
+    /// Returns whether a directory exists at this path.
     boolean isDirectory(Path path);
 
-    /// The identity and size of the file that a name refers to.
+    /// The identity and size of a file.
     ///
-    /// @param key equal for two names or two moments if the file is the same (device and inode)
+    /// @param key identifies the file independently of its name (device and inode)
     record FileStatus(Object key, long sizeBytes) {}
 
     /// Returns the status of a file, or empty if there is no such file.
     Optional<FileStatus> status(Path file);
 
-    /// The entries of a directory as full paths, sorted by name. At most [#MAX_LIST_ENTRIES]
-    /// entries: more is refused as a failed disk.
+    /// Returns the entries of a directory as full paths, sorted by name. More than
+    /// [#MAX_LIST_ENTRIES] entries are reported as a disk failure.
     List<Path> list(Path directory);
 
-    /// Most entries one directory may have.
+    /// The maximum number of entries in a directory.
     int MAX_LIST_ENTRIES = 1_000_000;
 
-    /// Makes a directory and the parents that are missing. Durable, each of them, after
-    /// [#syncDirectory] of its own parent. Does nothing where it exists.
+    /// Creates a directory and any missing parents. Does nothing if it exists. Each new directory
+    /// is durable after [#syncDirectory] of its parent.
     void createDirectories(Path directory);
 
-    /// Gives a file or directory another name, replacing a file of that name. Open handles stay
-    /// valid. Atomic at once; durable after [#syncDirectory] of both parents.
+    /// Atomically renames a file or directory, replacing any file named `to`. Open handles remain
+    /// valid. Durable after [#syncDirectory] of both parents.
     void rename(Path from, Path to);
 
     /// Removes a file or an empty directory. Open handles and mappings of the file stay valid.
     /// Durable after [#syncDirectory] of its parent.
     void delete(Path path);
 
-    /// On return every creation, rename and deletion in this directory that had returned before the
-    /// call is durable. Says nothing about the entries' contents, nor about this directory's own
-    /// entry in its parent.
+    /// Makes all completed creations, renames and deletions in this directory durable. Does not
+    /// cover the contents of the files, or the directory's own entry in its parent.
     void syncDirectory(Path directory);
 
-    /// Bytes that may still be allocated in the file system of this directory.
+    /// Returns the number of bytes that can still be allocated in this directory's file system.
     long usableBytes(Path directory);
 
-    /// Opens the file system of a directory, to make much of it durable at once.
+    /// Opens a handle to the directory's file system, for flushing many files with one call.
     ///
-    /// @return empty where that is not possible, or would not tell of every error
+    /// @return empty if that is not supported, or would not report every error
     default Optional<Volume> volume(Path directory) {
         return Optional.empty();
     }
 
-    /// A file system that holds many files of this process.
-    ///
-    /// **Threading:** any thread.
+    /// A handle that flushes a whole file system at once. Thread-safe.
     interface Volume extends AutoCloseable {
 
-        /// On return all bytes, sizes and directory entries for which a call had returned before
-        /// this one began are durable. Files of others on the same file system are waited for too.
+        /// Makes all writes, size changes and directory operations that completed before this call
+        /// durable. Also waits for the files of other processes on the same file system.
         ///
-        /// An error is told here if it came after this volume was opened, whichever file it met.
+        /// Throws if any file has had a write error since this volume was opened.
         void flush();
 
-        /// Gives the handle back. A second call does nothing.
+        /// Closes the handle. Idempotent.
         @Override
         void close();
     }
 
-    /// Takes the directory for this process, by a lock on a file in it that is made when missing.
-    /// The system frees it when the process dies.
+    /// Locks the directory for this process, using a lock file that is created if necessary. The
+    /// operating system releases the lock when the process exits.
     ///
-    /// @throws dev.weir.log.LogException.DirectoryLockedException if it is taken
+    /// @throws dev.weir.log.LogException.DirectoryLockedException if the directory is already
+    ///   locked
     Lock lock(Path directory);
 
-    /// A directory that this process holds.
+    /// An exclusive lock on a directory.
     interface Lock extends AutoCloseable {
 
-        /// Frees the directory. A second call does nothing.
+        /// Releases the lock. Idempotent.
         @Override
         void close();
     }

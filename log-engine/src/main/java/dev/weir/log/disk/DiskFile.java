@@ -5,50 +5,51 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
 
-/// One open file.
+/// An open file of a [Disk], with positional reads and writes, flushing and memory mapping.
 ///
-/// **Threading:** any number of readers beside one writer; [#flush] may run beside writes and
-/// promises nothing about a write that had not returned when it began.
+/// Any number of readers can run concurrently with a single writer. [#flush] can run concurrently
+/// with writes, but covers only those that returned before it began.
 ///
-/// **Failure:** as [Disk]; after [#close] every call throws
-/// [dev.weir.log.LogException.LogClosedException].
+/// Methods throw the exceptions described in [Disk], and
+/// [dev.weir.log.LogException.LogClosedException] after [#close].
 public interface DiskFile extends AutoCloseable {
 
     /// The unit in which reads fail. A write that covers only a part of a page has to read the rest
     /// first, so an unreadable page can only be overwritten as a whole.
     int PAGE_BYTES = 4_096;
 
-    /// The name under which it was opened. A rename does not change it.
+    /// Returns the path with which the file was opened, even if it has since been renamed.
     Path path();
 
-    /// Size in bytes, unflushed growth included.
+    /// Returns the size in bytes, including unflushed growth.
     long sizeBytes();
 
-    /// Grows the file by space that is really allocated and reads as zeros, so that later writes
-    /// into it cannot find the disk full and their flush changes no file-system structures.
+    /// Extends the file with allocated, zero-filled space. Later writes into that space cannot fail
+    /// for lack of disk space, and flushing them changes no file system metadata.
     ///
-    /// Durable, size and zeros, after [#flush].
+    /// The new size and the zeros are durable after [#flush].
     ///
-    /// @param fromBytes must be [#sizeBytes]
-    /// @param toBytes the new size; above `fromBytes`
-    /// @throws dev.weir.log.LogException.DiskFullException the size is then `fromBytes` as before
+    /// @param fromBytes the current [#sizeBytes]
+    /// @param toBytes the new size, above `fromBytes`
+    /// @throws dev.weir.log.LogException.DiskFullException if the disk is full; the size is then
+    ///   unchanged
     void allocate(long fromBytes, long toBytes);
 
-    /// Writes all remaining bytes of all sources, one after another, from this position on, and
-    /// grows the file where they pass its end. No gap may arise: `position <= sizeBytes()`.
+    /// Writes the remaining bytes of all sources in order, extending the file if necessary.
     ///
-    /// Visible to every reader and mapping on return; durable after [#flush]. When it throws, the
-    /// bytes of the range are undefined.
+    /// The bytes are visible to all readers and mappings on return, and durable after [#flush]. If
+    /// this throws, the contents of the range are undefined.
     ///
-    /// @param position in bytes
-    /// @param sources their positions are at their limits on return
+    /// @param position the byte position to write at; at most [#sizeBytes], so that the file has no
+    ///   holes
+    /// @param sources the data; each buffer's position is advanced to its limit
     void write(long position, ByteBuffer... sources);
 
-    /// Fills the destination from this position on, up to the end of the file.
+    /// Reads until the destination is full or the end of the file is reached.
     ///
-    /// @param position in bytes
-    /// @param destination its position moves by what was read
-    /// @return bytes read: `destination.remaining()`, or fewer at the end of the file, 0 behind it
+    /// @param position the byte position to read from
+    /// @param destination the target, whose position advances by the number of bytes read
+    /// @return the number of bytes read; 0 at or beyond the end of the file
     int read(long position, ByteBuffer destination);
 
     /// Reads like [#read(long, ByteBuffer)], and reports the pages that a [FailStopDisk] could not
@@ -59,27 +60,27 @@ public interface DiskFile extends AutoCloseable {
         return read(position, destination);
     }
 
-    /// On return all bytes and the size that calls had returned for before this one began are on
-    /// stable storage (`fdatasync`).
+    /// Forces all writes and size changes that completed before this call to stable storage
+    /// (`fdatasync`).
     ///
-    /// When it throws, nothing that was unflushed may ever be taken for durable, whatever a later
-    /// flush says: the system marks the lost pages clean.
+    /// If this throws, the unflushed data must never be considered durable, even if a later flush
+    /// succeeds, because the kernel marks the lost pages clean.
     void flush();
 
-    /// Cuts the file to this size. Durable after [#flush].
+    /// Truncates the file. Durable after [#flush].
     ///
-    /// @param sizeBytes at most [#sizeBytes]; not below a live mapping
+    /// @param sizeBytes the new size: at most [#sizeBytes], and not below the end of an open
+    ///   mapping
     void trimTo(long sizeBytes);
 
-    /// Shows the first bytes of the file, read-only. The view is live: later writes into the range
-    /// appear in it. It outlives [#close] of this file and the file's deletion.
+    /// Memory-maps the start of the file, read-only. Later writes to the range are visible in the
+    /// mapping, which remains valid after the file is closed or deleted.
     ///
-    /// @param bytes length of the view; at least 1, at most [#sizeBytes]; the range must be
-    ///   allocated, never a hole, because a store's or load's page fault cannot report an error
+    /// @param bytes the length of the mapping, from 1 to [#sizeBytes]. The range must not contain
+    ///   holes, because a page fault cannot report an error.
     MappedBytes map(long bytes);
 
-    /// Closes the handle. Flushes nothing: unflushed bytes must not be left in a closed file. A
-    /// second call does nothing.
+    /// Closes the file without flushing it; the caller must flush its writes first. Idempotent.
     @Override
     void close();
 }

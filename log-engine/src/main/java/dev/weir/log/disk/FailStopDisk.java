@@ -15,22 +15,22 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/// One log directory's disk, which stops at its first I/O error.
+/// A [Disk] decorator that permanently rejects writes and flushes after the first I/O error in a
+/// data directory.
 ///
-/// After the first [LogException.DiskFailedException] of any file or directory behind this
-/// instance, every call that could make or prove something durable throws, for good: a flush that
-/// succeeds after one that failed proves nothing, because the system marked the lost pages clean.
-/// Reads, listings and mappings go on. A full disk, a missing file or a lack of file descriptors or
-/// memory stops nothing.
+/// After the first [LogException.DiskFailedException], every call that modifies or flushes anything
+/// throws. A flush that succeeds after a failed one does not guarantee durability, because the
+/// kernel has marked the lost pages clean. Reads, listings and mappings continue to work. A full
+/// disk, a missing file or a lack of file descriptors or memory does not stop the disk.
 ///
-/// A failed read of file contents loses nothing that was written, so it does not stop the disk. The
-/// caller gets filler bytes that fail its checksums, until the limits of [UnreadablePageTracker]
-/// are reached.
+/// A failed read of file contents loses no writes, so it does not stop the disk either, until the
+/// limits of [UnreadablePageTracker] are reached. The caller gets filler bytes that fail its
+/// checksums.
 ///
-/// Flushes of one file take turns, so that an error that the system reports once cannot reach one
-/// of two callers while the other hears success.
+/// Flushes of the same file are serialized. The kernel reports an error only once, so one of two
+/// concurrent flushes could otherwise succeed wrongly.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class FailStopDisk implements Disk {
 
     private final Disk disk;
@@ -39,8 +39,9 @@ public final class FailStopDisk implements Disk {
     private final AtomicReference<LogException.@Nullable DiskFailedException> failure =
             new AtomicReference<>();
 
-    /// @param disk what does the work
-    /// @param onFailure told of the first failure, once, by the thread that met it; must not block
+    /// @param disk the underlying disk
+    /// @param onFailure called once with the first failure, on the thread that encountered it; must
+    ///   not block
     public FailStopDisk(Disk disk, Consumer<LogException.DiskFailedException> onFailure) {
         this(disk, onFailure, _ -> {});
     }
@@ -55,7 +56,7 @@ public final class FailStopDisk implements Disk {
         this.onFailure = onFailure;
     }
 
-    /// The failure that stopped this disk.
+    /// Returns the failure that stopped this disk, if any.
     public Optional<LogException.DiskFailedException> failure() {
         return Optional.ofNullable(failure.get());
     }
@@ -143,7 +144,7 @@ public final class FailStopDisk implements Disk {
     private <T> T mutate(Path path, String operation, Supplier<T> call) {
         checkNotFailed(path, operation);
         var result = recordFailure(call);
-        // A success that came back after somebody else's failure is not to be believed either.
+        // Do not trust a success if another thread has failed in the meantime.
         checkNotFailed(path, operation);
         return result;
     }
@@ -176,7 +177,7 @@ public final class FailStopDisk implements Disk {
             this.volume = volume;
         }
 
-        /// One at a time: the system tells an error to one of two callers only.
+        /// Synchronized, because the kernel reports an error to only one of two concurrent callers.
         @Override
         public synchronized void flush() {
             mutate(directory, "flush", volume::flush);

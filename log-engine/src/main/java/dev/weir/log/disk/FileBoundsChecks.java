@@ -4,54 +4,60 @@ package dev.weir.log.disk;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// The argument rules of [DiskFile], one place for every disk.
+/// Validates the positions and sizes passed to [DiskFile] methods, identically for all
+/// implementations. Each check throws [IllegalArgumentException].
 public final class FileBoundsChecks {
 
     private FileBoundsChecks() {}
 
-    /// An allocation begins at the end of the file and grows it.
+    /// Checks that an allocation starts at the end of the file and extends it.
     public static void checkAllocate(Path path, long fromBytes, long toBytes, long sizeBytes) {
         if (fromBytes != sizeBytes || toBytes <= fromBytes) {
-            throw outOfBounds(path, "allocate [" + fromBytes + ", " + toBytes + ")", sizeBytes);
+            throw outOfBounds(
+                    path,
+                    "cannot allocate the range [" + fromBytes + ", " + toBytes + ")",
+                    sizeBytes);
         }
     }
 
-    /// A write leaves no gap.
+    /// Checks that a write starts within the file or at its end, so that it leaves no hole.
     public static void checkWrite(Path path, long position, long sizeBytes) {
         if (position < 0 || position > sizeBytes) {
-            throw outOfBounds(path, "write at " + position, sizeBytes);
+            throw outOfBounds(path, "cannot write at position " + position, sizeBytes);
         }
     }
 
-    /// A read begins at a real position, which may be behind the end.
+    /// Checks that a read position is not negative. It may be beyond the end of the file.
     public static void checkRead(Path path, long position) {
         if (position < 0) {
-            throw new IllegalArgumentException("read at " + position + ": " + path);
+            throw new IllegalArgumentException(
+                    "cannot read at the negative position " + position + ": " + path);
         }
     }
 
-    /// A trim does not grow.
+    /// Checks that a new size is between 0 and the current size.
     public static void checkTrim(Path path, long toBytes, long sizeBytes) {
         if (toBytes < 0 || toBytes > sizeBytes) {
-            throw outOfBounds(path, "trim to " + toBytes, sizeBytes);
+            throw outOfBounds(path, "cannot truncate to " + toBytes + " bytes", sizeBytes);
         }
     }
 
-    /// A mapping is not empty and ends in the file.
+    /// Checks that a mapping is not empty and ends within the file.
     public static void checkMap(Path path, long bytes, long sizeBytes) {
         if (bytes < 1 || bytes > sizeBytes) {
-            throw outOfBounds(path, "map " + bytes, sizeBytes);
+            throw outOfBounds(path, "cannot map " + bytes + " bytes", sizeBytes);
         }
     }
 
-    /// A slice lies inside its mapping.
+    /// Checks that a slice lies within its mapping.
     public static void checkSlice(Path path, long position, int bytes, long sizeBytes) {
         if (position < 0 || bytes < 0 || position > sizeBytes - bytes) {
-            throw outOfBounds(path, "slice of " + bytes + " at " + position, sizeBytes);
+            throw outOfBounds(
+                    path, "cannot slice " + bytes + " bytes at position " + position, sizeBytes);
         }
     }
 
-    /// Bytes that a gathering write will write.
+    /// Returns the total number of remaining bytes in the buffers.
     public static long remaining(ByteBuffer... sources) {
         var total = 0L;
         for (var source : sources) {
@@ -62,6 +68,7 @@ public final class FileBoundsChecks {
 
     private static IllegalArgumentException outOfBounds(
             Path path, String operation, long sizeBytes) {
-        return new IllegalArgumentException(operation + " of " + sizeBytes + " bytes: " + path);
+        return new IllegalArgumentException(
+                operation + " when the size is " + sizeBytes + " bytes: " + path);
     }
 }

@@ -18,21 +18,24 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
-/// Which files of a [PooledDisk] are open to the system, and what all of them are called now.
+/// Limits the number of file descriptors of a [PooledDisk] by closing the least recently used
+/// files. It also tracks the current name of every file, so that an evicted file can be reopened
+/// after a rename.
 ///
-/// **Threading:** any thread. No call to the disk is made under the lock.
+/// Thread-safe. No disk I/O is performed while the lock is held.
 final class FileDescriptorPool {
 
-    /// After so many calls of [#closeUnused] without a use a file is closed, room or not.
+    /// A file that stays unused for this many calls of [#closeUnused] is closed even if the pool is
+    /// not full.
     static final int UNUSED_ROUNDS = 60;
 
-    /// Of those that are open: so many are closed at once, for one look at all of them.
+    /// One eviction closes about 1/16 of the open files, to amortize the cost of sorting them.
     private static final int EVICTION_DIVISOR = 16;
 
-    /// Flushes in one call of [#closeUnused].
+    /// The maximum number of flushes in one call of [#closeUnused].
     private static final int MAX_FLUSHES = 16;
 
-    /// While every file is in use, or about to be closed by another thread.
+    /// The pause between attempts while all files are in use or are being closed by another thread.
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(500);
 
     private static final int PAUSES_BEFORE_FLUSH = 50;
@@ -40,33 +43,36 @@ final class FileDescriptorPool {
 
     private final int maxOpenFiles;
     private final ReentrantLock lock = new ReentrantLock();
-    private final TreeMap<Name, PooledFile> files = new TreeMap<>(); // guarded by lock
-    private final Set<PooledFile> open = new LinkedHashSet<>(); // guarded by lock
-    private final ArrayDeque<Integer> rounds = new ArrayDeque<>(); // of closeUnused
-    private long nextId; // guarded by lock
+    private final TreeMap<Name, PooledFile> files = new TreeMap<>(); // Guarded by lock.
+    private final Set<PooledFile> open = new LinkedHashSet<>(); // Guarded by lock.
+    private final ArrayDeque<Integer> rounds =
+            new ArrayDeque<>(); // The clock at recent closeUnused calls.
+    private long nextId; // Guarded by lock.
 
-    /// Open, being opened or being closed: at most `filesMax`. Guarded by lock.
+    /// The number of descriptors that are open, opening or closing; at most `maxOpenFiles`. Guarded
+    /// by lock.
     private int descriptors;
 
-    /// Moves with each opening and each round.
+    /// The logical clock for LRU order. It advances with each open and each call of [#closeUnused].
     private final AtomicInteger clock = new AtomicInteger();
 
-    /// Which flush of everything covers a write that ends now.
+    /// The number of the next volume flush, which will cover a write that completes now.
     private final AtomicInteger writeEpoch = new AtomicInteger();
 
-    /// The last one that returned, and with it all before it.
+    /// The number of the latest completed volume flush, which also covers all lower numbers.
     private final AtomicInteger flushedEpoch = new AtomicInteger(-1);
 
     FileDescriptorPool(int maxOpenFiles) {
         if (maxOpenFiles < 1) {
-            throw new IllegalArgumentException("filesMax " + maxOpenFiles + " < 1");
+            throw new IllegalArgumentException(
+                    "maxOpenFiles must be at least 1, but is " + maxOpenFiles);
         }
         this.maxOpenFiles = maxOpenFiles;
     }
 
-    /// What a file is called now.
+    /// The current name of a file.
     ///
-    /// @param id tells files of one name apart
+    /// @param id distinguishes several handles with the same path
     record Name(Path path, long id) implements Comparable<Name> {
 
         @Override
@@ -84,19 +90,19 @@ final class FileDescriptorPool {
         return withLock(() -> descriptors);
     }
 
-    /// The number of a write that has just returned, for [#isFlushed].
+    /// Returns the epoch of a write that has just completed, for [#isFlushed].
     int writeEpoch() {
         return writeEpoch.get();
     }
 
-    /// Whether everything was flushed since a write of this number.
+    /// Returns whether a volume flush has covered the writes of this epoch.
     boolean isFlushed(int epoch) {
         return epoch <= flushedEpoch.get();
     }
 
-    /// A flush of everything is about to begin.
+    /// Starts a new write epoch, just before a volume flush.
     ///
-    /// @return for [#onFlushed], when it has returned
+    /// @return the epoch to pass to [#onFlushed] when the flush has succeeded
     int advanceWriteEpoch() {
         return writeEpoch.getAndIncrement();
     }
@@ -114,7 +120,7 @@ final class FileDescriptorPool {
         }
     }
 
-    // ---- names
+    // File names
 
     void add(PooledFile file, Path path) {
         withLock(
@@ -147,19 +153,24 @@ final class FileDescriptorPool {
         return withLock(() -> file.name != null);
     }
 
-    /// @throws IllegalStateException if it has none: such a file does not rest
+    /// Returns the current path of a file.
+    ///
+    /// @throws IllegalStateException if the file was deleted or replaced; such a file is never
+    ///   evicted, so it is never reopened
     Path nameOf(PooledFile file) {
         return withLock(
                 () -> {
                     var name = file.name;
                     if (name == null) {
-                        throw new IllegalStateException("without a name: " + file.path());
+                        throw new IllegalStateException(
+                                "cannot reopen a file that was deleted or replaced: "
+                                        + file.path());
                     }
                     return name.path();
                 });
     }
 
-    /// Whether a file of this name, or below it, is open to somebody.
+    /// Returns whether the pool has a file at or below this path.
     boolean isKnown(Path path) {
         return !filesUnder(path).isEmpty();
     }
@@ -171,7 +182,8 @@ final class FileDescriptorPool {
                             new ArrayList<>(
                                     files.subMap(new Name(path, 0), new Name(path, Long.MAX_VALUE))
                                             .values());
-                    // Names of other files may lie between a directory's and those of its files.
+                    // Other names can sort between a directory and its files, so search for those
+                    // separately.
                     for (var entry : files.tailMap(new Name(path.resolve(" "), 0)).entrySet()) {
                         if (!entry.getKey().path().startsWith(path)) {
                             break;
@@ -182,7 +194,8 @@ final class FileDescriptorPool {
                 });
     }
 
-    /// The files of this name, each in use until its [PooledFile#release].
+    /// Opens and pins all files at or below this path. The caller must call [PooledFile#release] on
+    /// each.
     List<PooledFile> acquireAll(Path path) {
         var acquired = new ArrayList<PooledFile>();
         for (var file : filesUnder(path)) {
@@ -190,13 +203,13 @@ final class FileDescriptorPool {
                 var _ = file.acquire();
                 acquired.add(file);
             } catch (LogException.LogClosedException _) {
-                // Its owner was faster.
+                // The file's owner closed it concurrently.
             }
         }
         return acquired;
     }
 
-    /// A file or directory has another name.
+    /// Updates the names of the affected files after a file or directory was renamed.
     void onRenamed(Path from, Path to) {
         for (var file : filesUnder(from)) {
             withLock(
@@ -212,9 +225,9 @@ final class FileDescriptorPool {
         }
     }
 
-    // ---- descriptors
+    // File descriptors
 
-    /// Opens a file, with one descriptor that is counted.
+    /// Reserves a descriptor, evicting other files if necessary, and opens a file with it.
     DiskFile openCounted(Supplier<DiskFile> opener) {
         reserve();
         var isOpened = false;
@@ -229,7 +242,8 @@ final class FileDescriptorPool {
         }
     }
 
-    /// Does what needs a descriptor for a moment. Where the system has none, some files are closed.
+    /// Runs a call that needs a file descriptor. If the operating system has none left, evicts some
+    /// files and retries once.
     <T> T withDescriptor(Supplier<T> call) {
         try {
             return call.get();
@@ -241,7 +255,7 @@ final class FileDescriptorPool {
         }
     }
 
-    /// A file that rested is open again.
+    /// Records that an evicted file is open again.
     void onReopened(PooledFile file) {
         withLock(() -> open.add(file));
     }
@@ -264,7 +278,8 @@ final class FileDescriptorPool {
             if (evictClean(candidates)) {
                 continue;
             }
-            // Whoever uses one may be flushing what was written: then there is one to close soon.
+            // A file that is in use may be being flushed, in which case it can soon be evicted
+            // without another flush.
             var mayBecomeClean =
                     pauses < PAUSES_BEFORE_FLUSH
                             && candidates.stream().anyMatch(PooledFile::isInUse);
@@ -273,7 +288,12 @@ final class FileDescriptorPool {
             }
             if (pauses >= MAX_PAUSES) {
                 throw new LogException.ResourcesExhaustedException(
-                        Path.of(""), "open", new IOException(maxOpenFiles + " files are in use"));
+                        Path.of(""),
+                        "open",
+                        new IOException(
+                                "all "
+                                        + maxOpenFiles
+                                        + " file descriptors of the pool are in use"));
             }
             LockSupport.parkNanos(PAUSE_NS);
         }
@@ -295,7 +315,7 @@ final class FileDescriptorPool {
 
     private record LastUse(PooledFile file, int time) {}
 
-    /// The open ones, longest unused first.
+    /// Returns the open files, least recently used first.
     private List<PooledFile> leastRecentlyUsed() {
         var uses =
                 withLock(
@@ -310,8 +330,8 @@ final class FileDescriptorPool {
                 .toList();
     }
 
-    /// Closes those that were not used for longest. One that has to be flushed only if there is no
-    /// other.
+    /// Evicts the least recently used files. Evicts a file that needs a flush only if there is no
+    /// clean one.
     private boolean evictSome() {
         var candidates = leastRecentlyUsed();
         return evictClean(candidates) || evictDirty(candidates);
@@ -332,7 +352,7 @@ final class FileDescriptorPool {
         return candidates.stream().anyMatch(PooledFile::tryFlushAndEvict);
     }
 
-    /// Closes what no round has seen in use for long. One call at a time.
+    /// Closes the files that were not used during the last [#UNUSED_ROUNDS] calls.
     synchronized void closeUnused() {
         rounds.add(clock.getAndIncrement());
         if (rounds.size() <= UNUSED_ROUNDS) {

@@ -12,40 +12,44 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Names the system's I/O errors in the port's words.
+/// Translates an [IOException] into the matching [LogException], distinguishing a full disk,
+/// exhausted resources and a missing file from a disk failure.
 final class IoExceptionMapper {
 
-    /// Java passes ENOSPC and EDQUOT on as text only.
+    /// Java exposes ENOSPC, EDQUOT and EFBIG only as message text.
     private static final List<String> FULL_REASONS =
             List.of("No space left on device", "Disk quota exceeded", "File too large");
 
-    /// EMFILE, ENFILE and ENOMEM, the last one also as the words of the library for a mapping.
+    /// The messages for EMFILE, ENFILE and ENOMEM, and the JDK's message for ENOMEM from `mmap`.
     private static final List<String> EXHAUSTED_REASONS =
             List.of("Too many open files", "Cannot allocate memory", "Map failed");
 
     private IoExceptionMapper() {}
 
-    /// The exception to throw for a failed call that did not ask for space.
+    /// Returns the exception for a failed call that did not allocate space.
     static RuntimeException of(Path path, String operation, IOException error) {
         return of(path, operation, 0, error);
     }
 
-    /// The exception to throw for a failed call.
+    /// Returns the exception for a failed call.
     ///
-    /// @param requestedBytes space the call asked for
+    /// @param requestedBytes the space that the call tried to allocate
     static RuntimeException of(
             Path path, String operation, long requestedBytes, IOException error) {
         return switch (error) {
-            // Somebody broke the rule that no thread at a file is interrupted: the channel is gone
-            // under everybody, with bytes that may be unflushed.
+            // A thread was interrupted during I/O, which `Disk` forbids. The channel is now closed
+            // for all threads and may have unflushed data.
             case ClosedByInterruptException interrupted ->
                     new LogException.DiskFailedException(path, operation, interrupted);
             case ClosedChannelException _ -> new LogException.LogClosedException(path);
             case NoSuchFileException _ -> new LogException.MissingFileException(path);
             case FileAlreadyExistsException _ ->
-                    new IllegalStateException(operation + ": already exists: " + path, error);
+                    new IllegalStateException(
+                            operation + " failed because the file already exists: " + path, error);
             case DirectoryNotEmptyException _ ->
-                    new IllegalStateException(operation + ": directory not empty: " + path, error);
+                    new IllegalStateException(
+                            operation + " failed because the directory is not empty: " + path,
+                            error);
             case IOException _ when messageContains(error, FULL_REASONS) ->
                     new LogException.DiskFullException(path, requestedBytes, error);
             case IOException _ when messageContains(error, EXHAUSTED_REASONS) ->
@@ -54,8 +58,8 @@ final class IoExceptionMapper {
         };
     }
 
-    /// The exception to throw for a failed flush: always a failed disk, a full one included,
-    /// because the pages it could not write are marked clean either way.
+    /// Returns the exception for a failed flush. Even a full disk counts as a disk failure here,
+    /// because the kernel marks the unwritten pages clean in either case.
     static RuntimeException ofFlush(Path path, String operation, IOException error) {
         return switch (error) {
             case ClosedByInterruptException interrupted ->

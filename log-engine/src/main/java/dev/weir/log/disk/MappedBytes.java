@@ -4,27 +4,27 @@ package dev.weir.log.disk;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
-/// The first bytes of a file as memory, read-only, until it is closed.
+/// A read-only memory mapping of the start of a file.
 ///
-/// **Threading:** any thread may read. [#close] is called once, by the one who counts the readers,
-/// when none is left: a Java access after it throws `IllegalStateException`, but an address that
-/// was handed to native code must not be used any more.
+/// Any thread may read it. The code that counts its readers calls [#close] when none is left.
+/// Afterwards, access from Java throws `IllegalStateException`, but nothing protects an address
+/// that was passed to native code.
 public interface MappedBytes extends AutoCloseable {
 
-    /// Length of the view in bytes.
+    /// Returns the length of the mapping in bytes.
     long sizeBytes();
 
-    /// A read-only, big-endian view of a part. Direct on a real disk, on the heap in a simulated
-    /// one. Not to be used after [#close].
+    /// Returns a read-only, big-endian view of a range, which must not be used after [#close]. It
+    /// is a direct buffer on a real disk and a heap buffer on a simulated one.
     ///
-    /// @param position in bytes
-    /// @param bytes length; `position + bytes <= sizeBytes()`
+    /// @param position the start of the range, in bytes
+    /// @param bytes the length of the range; `position + bytes <= sizeBytes()`
     ByteBuffer slice(long position, int bytes);
 
-    /// The whole view as a read-only segment.
+    /// Returns the whole mapping as a read-only memory segment.
     MemorySegment segment();
 
-    /// Unmaps. A second call does nothing.
+    /// Unmaps the file. Idempotent.
     @Override
     void close();
 }

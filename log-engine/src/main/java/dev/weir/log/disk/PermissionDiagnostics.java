@@ -43,8 +43,8 @@ public final class PermissionDiagnostics {
         return owner(path).filter(owner -> !owner.equals(user)).map(_ -> describe(path, user));
     }
 
-    /// Names the nearest existing path: a file that cannot be created or seen is denied by one of
-    /// the directories above it.
+    /// Describes the nearest existing path, because one of the parent directories is at fault if a
+    /// file cannot be created or seen.
     static String describe(Path denied, String user) {
         var path = denied.toAbsolutePath();
         while (!Files.exists(path) && path.getParent() != null) {

@@ -6,42 +6,40 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/// A disk with any number of files open to its callers, and a bounded number open to the system.
+/// A [Disk] decorator that lets callers keep any number of files open while it uses a bounded
+/// number of file descriptors.
 ///
-/// A file that nobody uses just now may be closed, the one unused for longest first, and is opened
-/// again by its next use. Its owner does not notice, whatever happened to its name meanwhile:
+/// Idle files are closed in least recently used order and reopened transparently on their next use:
 ///
-/// - What was written through a file is flushed before it is closed. So an error that the system
-///   would have told to this file, and to no later one of its name, stops the disk behind this one,
-///   which must be a [FailStopDisk] where that matters.
-/// - A file that is renamed is found by its new name.
-/// - A file whose name is deleted, or given to another file, stays open until its owner closes it.
+/// - A file with unflushed writes is flushed before it is closed. A write error, which the kernel
+///   would not report to a later descriptor, therefore reaches the underlying disk. That disk must
+///   be a [FailStopDisk] for the error to be remembered.
+/// - A renamed file is reopened under its new name.
+/// - A file that was deleted or replaced stays open until its owner closes it.
 ///
-/// All changes of names go through this instance.
-///
-/// **Threading:** any thread.
+/// All renames and deletions must go through this instance. Thread-safe.
 public final class PooledDisk implements Disk {
 
     private final Disk disk;
     private final FileDescriptorPool pool;
 
-    /// Opening a file by its name and changing that name exclude each other.
+    /// Prevents a rename or deletion while a file is being reopened by name.
     private final ReentrantReadWriteLock nameLock = new ReentrantReadWriteLock();
 
-    /// @param disk what does the work
-    /// @param maxOpenFiles most files that are open at a time, at least 1
+    /// @param disk the underlying disk
+    /// @param maxOpenFiles the maximum number of open file descriptors, at least 1
     public PooledDisk(Disk disk, int maxOpenFiles) {
         this.disk = disk;
         this.pool = new FileDescriptorPool(maxOpenFiles);
     }
 
-    /// Files that are open to the system now.
+    /// Returns the number of open file descriptors.
     public int openFiles() {
         return pool.openFiles();
     }
 
-    /// Closes what was not used during the last [FileDescriptorPool#UNUSED_ROUNDS] calls. To be
-    /// called about once a second; may wait for the disk.
+    /// Closes the files that were not used during the last [FileDescriptorPool#UNUSED_ROUNDS]
+    /// calls. Call it about once per second. May block on disk I/O.
     public void closeUnused() {
         pool.closeUnused();
     }
@@ -111,9 +109,9 @@ public final class PooledDisk implements Disk {
         }
     }
 
-    /// @param replacedPath name that the files which have it lose
+    /// @param replacedPath the path whose current files the change deletes or replaces
     private void changeName(Path replacedPath, Runnable change, Runnable afterwards) {
-        // Open from here on: nobody could open them again.
+        // Open these files now, because they cannot be reopened once they have lost their name.
         var displaced = pool.acquireAll(replacedPath);
         nameLock.writeLock().lock();
         try {
@@ -145,7 +143,7 @@ public final class PooledDisk implements Disk {
         return disk.volume(directory).map(PooledVolume::new);
     }
 
-    /// What it flushes may be closed without another flush.
+    /// Records each volume flush, so that the files it covers can be evicted without another flush.
     private final class PooledVolume implements Volume {
 
         private final Volume volume;

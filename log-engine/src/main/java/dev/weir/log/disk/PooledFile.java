@@ -11,47 +11,52 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
-/// A file of a [PooledDisk]: open to its owner, and to the system while it is used.
+/// A file of a [PooledDisk]. Its file descriptor can be closed while the file is idle and is
+/// reopened on the next use.
 ///
-/// **Threading:** any thread. A use counts itself in and out; only while nobody is counted the file
-/// is closed.
+/// Thread-safe. Each operation increments a usage count, and the pool evicts the file only while
+/// that count is zero.
 final class PooledFile implements DiskFile {
 
-    /// Closed by the pool, to be opened by the next use.
+    /// The pool has closed the descriptor; the next use reopens it.
     private static final int EVICTED = -1;
 
-    /// The pool is taking the handle away: a matter of a few instructions.
+    /// The pool is removing the descriptor. This state is brief, so other threads spin.
     private static final int EVICTING = -2;
 
-    /// Closed by its owner. Those who are still counted lower it no further than a few.
+    /// The owner has closed the file. The value is far from the other states, so that releases by
+    /// remaining users cannot reach them.
     private static final int CLOSED = Integer.MIN_VALUE / 2;
 
-    /// No write has this number, and each flush of everything covers it.
+    /// The epoch of a file without unflushed writes. It is lower than that of any write, so it
+    /// always counts as flushed.
     private static final int CLEAN = -1;
 
     private final FileDescriptorPool pool;
     private final Path originalPath;
     private final Function<PooledFile, DiskFile> reopen;
 
-    /// Those who use the handle now, or one of the states above.
+    /// The number of operations that are using the descriptor, or one of the negative states above.
     private final AtomicInteger users = new AtomicInteger();
 
-    // Published by the count of users.
+    // Published through `users`.
     private @Nullable DiskFile handle;
 
-    /// The pool's number of the last write since a flush of this file began, or [#CLEAN].
+    /// The pool's write epoch of the last write since a flush of this file began, or [#CLEAN].
     private volatile int dirtyEpoch = CLEAN;
 
     private volatile long evictedSizeBytes;
 
-    /// The pool's time of the last use. A race costs a place in a row.
+    /// The pool's clock at the last use. Not volatile, because a race affects only the LRU order.
     private int lastUse;
 
-    /// The pool's, under its lock: `null` once the name is another file's or nobody's.
+    /// The current name, or `null` once the file was deleted or replaced. Guarded by the pool's
+    /// lock.
     FileDescriptorPool.@Nullable Name name;
 
-    /// @param opened counted by the pool
-    /// @param reopen opens it by its present name, counted by the pool
+    /// @param opened the open file, whose descriptor the pool has already counted
+    /// @param reopen reopens the file under its current name, with a descriptor that the pool
+    ///   counts
     PooledFile(
             FileDescriptorPool pool,
             Path path,
@@ -65,7 +70,7 @@ final class PooledFile implements DiskFile {
         pool.add(this, path);
     }
 
-    /// The handle, until [#release].
+    /// Returns the underlying file, reopening it if necessary. It is not evicted until [#release].
     DiskFile acquire() {
         for (var count = users.get(); ; count = users.get()) {
             if (count >= 0) {
@@ -90,12 +95,13 @@ final class PooledFile implements DiskFile {
     private DiskFile currentHandle() {
         var current = handle;
         if (current == null) {
-            throw new IllegalStateException("used while it rests: " + originalPath);
+            throw new IllegalStateException(
+                    "the file was used while its descriptor was evicted: " + originalPath);
         }
         return current;
     }
 
-    /// Whether something was written that no flush covers.
+    /// Returns whether the file has writes that no flush covers.
     private boolean isDirty() {
         return !pool.isFlushed(dirtyEpoch);
     }
@@ -120,7 +126,8 @@ final class PooledFile implements DiskFile {
         return users.get() > 0;
     }
 
-    /// Closes it for now, if nobody uses it and nothing is to be flushed.
+    /// Closes the descriptor if the file is idle, has no unflushed writes and can be reopened by
+    /// name. Returns whether it did.
     boolean tryEvict() {
         if (isDirty() || !users.compareAndSet(0, EVICTING)) {
             return false;
@@ -137,7 +144,7 @@ final class PooledFile implements DiskFile {
         return true;
     }
 
-    /// The same, after a flush.
+    /// Like [#tryEvict], but flushes an idle file first.
     boolean tryFlushAndEvict() {
         if (!users.compareAndSet(0, 1)) {
             return false;
@@ -145,8 +152,8 @@ final class PooledFile implements DiskFile {
         try {
             flush(currentHandle());
         } catch (LogException.DiskFailedException _) {
-            // The disk behind has stopped: nothing that was written here will be believed, and what
-            // can be read does not depend on this handle.
+            // The underlying disk has stopped, so these writes will never count as durable, and
+            // reads do not depend on this descriptor.
             dirtyEpoch = CLEAN;
         } finally {
             release();
@@ -155,7 +162,7 @@ final class PooledFile implements DiskFile {
     }
 
     private void flush(DiskFile current) {
-        // First: what is written from now on may not be covered.
+        // Reset before the flush, because it may not cover writes that complete from now on.
         dirtyEpoch = CLEAN;
         var isFlushed = false;
         try {
@@ -169,7 +176,8 @@ final class PooledFile implements DiskFile {
     }
 
     private void releaseAfterWrite() {
-        // Asked for after the write returned: a flush of everything that began before covers it.
+        // Read the epoch after the write has returned, so that only a volume flush that begins
+        // later counts as covering it.
         var epoch = pool.writeEpoch();
         if (dirtyEpoch != epoch) {
             dirtyEpoch = epoch;

@@ -22,13 +22,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// The [Disk] of a real Linux file system.
+/// Implements [Disk] on a Linux file system with `java.nio`.
 ///
-/// Stateless; one instance serves any number of directories. It reports errors and remembers none:
-/// [FailStopDisk] around it does.
+/// Stateless; one instance can serve any number of directories. It does not remember errors; wrap
+/// it in a [FailStopDisk] for that.
 public final class RealDisk implements Disk {
 
-    /// Name of the file that [#lock] locks.
+    /// The name of the file that [#lock] locks.
     static final String LOCK_FILE = ".lock";
 
     /// The mode of new directories, which keeps other users of the host from reading records.
@@ -92,7 +92,8 @@ public final class RealDisk implements Disk {
         try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
             for (var entry : stream) {
                 if (entries.size() == MAX_LIST_ENTRIES) {
-                    throw new IOException("more than " + MAX_LIST_ENTRIES + " entries");
+                    throw new IOException(
+                            "the directory has more than " + MAX_LIST_ENTRIES + " entries");
                 }
                 entries.add(entry);
             }
@@ -145,15 +146,15 @@ public final class RealDisk implements Disk {
         try {
             return FileChannel.open(directory, StandardOpenOption.READ);
         } catch (IOException e) {
-            // Nothing was flushed yet, so nothing can have been lost.
+            // The flush has not begun, so no data can have been lost.
             throw IoExceptionMapper.of(directory, "syncDirectory", e);
         }
     }
 
     @Override
     public long usableBytes(Path directory) {
-        // One system call, where a FileStore reads the table of mounts first. Its 0 may also be an
-        // error, which only the other way tells.
+        // This takes one system call, whereas a FileStore first reads the mount table. It also
+        // returns 0 on an error, so the FileStore is used to tell that case from a full disk.
         var usableBytes = directory.toFile().getUsableSpace();
         if (usableBytes > 0) {
             return usableBytes;
@@ -186,7 +187,8 @@ public final class RealDisk implements Disk {
         try {
             locked = channel.tryLock() != null;
         } catch (OverlappingFileLockException _) {
-            // This process holds it through another channel: as taken as by a stranger.
+            // This process already holds the lock through another channel. Treat that like a lock
+            // of another process.
             locked = false;
         } finally {
             if (!locked) {

@@ -12,7 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A [DiskFile] over one [FileChannel].
+/// Implements [DiskFile] with a [FileChannel].
 final class RealDiskFile implements DiskFile {
 
     private static final int ZEROS_BYTES = 1 << 20;
@@ -22,12 +22,12 @@ final class RealDiskFile implements DiskFile {
     private final Path path;
     private final FileChannel channel;
 
-    /// As the file system has it. Asking there before each write makes the flush after it a third
-    /// longer, on a file system without a journal: Linux notes that somebody saw the file's times,
-    /// gives the next write a time of its own, and `fdatasync` has the inode to write too.
+    /// The cached file size. Calling `stat` before each write makes the next flush a third slower
+    /// on a file system without a journal: once the file's timestamps have been read, Linux gives
+    /// the next write a new timestamp, and `fdatasync` must then write the inode too.
     private volatile long sizeBytes;
 
-    /// @param channel nobody else changes the file's size
+    /// @param channel the open file, whose size must be changed only through this instance
     RealDiskFile(Path path, FileChannel channel) throws IOException {
         this.path = path;
         this.channel = channel;
@@ -78,7 +78,8 @@ final class RealDiskFile implements DiskFile {
                     at += channel.write(sources[0], at);
                 }
             } else {
-                // Java has no positional gathering write; one writer, so the position is its own.
+                // Java has no positional gathering write. There is a single writer, so it can use
+                // the channel's position.
                 channel.position(position);
                 for (var unwritten = remaining; unwritten > 0; ) {
                     unwritten -= channel.write(sources);
@@ -153,16 +154,16 @@ final class RealDiskFile implements DiskFile {
         }
     }
 
-    /// After a call that failed half-way.
+    /// Reloads the cached size after an operation that may have been partially applied.
     private void refreshSize() {
         try {
             sizeBytes = channel.size();
         } catch (IOException _) {
-            // The failure that brought us here is thrown, and says it.
+            // The caller throws the original failure.
         }
     }
 
-    /// A mapping with its own life: the channel may close before it.
+    /// A memory mapping that remains valid after the channel is closed.
     private static final class Mapping implements MappedBytes {
 
         private final Path path;

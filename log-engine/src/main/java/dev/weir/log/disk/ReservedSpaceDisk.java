@@ -8,31 +8,32 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// A disk that is full for records while others still have room: a node's small files, and the
-/// cluster's metadata on the same file system, without which no topic could be deleted to free
-/// space.
+/// A [Disk] decorator that stops record data from using the last free bytes of a file system. The
+/// reserve is kept for checkpoint files and the cluster metadata, without which no topic could be
+/// deleted to free space.
 ///
-/// Files of the given suffixes refuse to grow into the last bytes, with
-/// [LogException.DiskFullException]; everything else passes. The free space is asked for once in
-/// [#CHECK_INTERVAL_BYTES] of growth, and at every refusal, so that freed space counts at once.
+/// Growing a file with one of the given suffixes into the reserve throws
+/// [LogException.DiskFullException]. Other files are not restricted. Free space is checked after
+/// every [#CHECK_INTERVAL_BYTES] of growth and after every rejection, so freed space is usable
+/// immediately.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class ReservedSpaceDisk implements Disk {
 
-    /// Growth between two looks at the free space, in bytes.
+    /// The growth between two checks of the free space, in bytes.
     static final long CHECK_INTERVAL_BYTES = 8L << 20;
 
     private final Disk disk;
     private final long reservedBytes;
     private final List<String> suffixes;
 
-    /// What files may still grow before the next look. Guarded by this.
+    /// The growth that is allowed before the next check. Guarded by this.
     private long allowanceBytes;
 
-    /// @param disk what does the work
-    /// @param reservedBytes free bytes that are left to others
-    /// @param suffixes endings of the names that may not take them, when the file is made or
-    ///   opened: a renaming changes nothing
+    /// @param disk the underlying disk
+    /// @param reservedBytes the free space to keep for other files
+    /// @param suffixes the name suffixes of the files that must not use the reserve. The name at
+    ///   the time a file is created or opened applies, regardless of later renames.
     public ReservedSpaceDisk(Disk disk, long reservedBytes, String... suffixes) {
         this.disk = disk;
         this.reservedBytes = reservedBytes;
@@ -128,7 +129,7 @@ public final class ReservedSpaceDisk implements Disk {
 
         private final DiskFile file;
 
-        /// The file is at least this large; saves a look at its size for each write.
+        /// A lower bound on the file size, which avoids querying it for each write.
         private volatile long minSizeBytes;
 
         private GuardedFile(DiskFile file) {

@@ -15,16 +15,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// A file system of Linux, by `syncfs`.
+/// Flushes a whole Linux file system with one `syncfs` call, which is cheaper than an fsync of each
+/// of many new files.
 ///
-/// Since Linux 5.8 the call tells of every error that the file system met since its descriptor was
-/// opened; before, there is no such volume.
+/// Requires Linux 5.8 or later, where `syncfs` reports every write error since its descriptor was
+/// opened.
 final class SyncfsVolume implements Disk.Volume {
 
     private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
 
-    /// The system's calls. Looked up with the first volume: most nodes never have one.
-    @SuppressWarnings("restricted") // every JVM of Weir is started with access to native code
+    /// The native functions, looked up lazily because most nodes never open a volume.
+    @SuppressWarnings("restricted") // Weir always starts the JVM with native access enabled.
     private static final class NativeCalls {
 
         private static final Linker LINKER = Linker.nativeLinker();
@@ -48,10 +49,10 @@ final class SyncfsVolume implements Disk.Volume {
     private final Path directory;
     private final FileChannel channel;
     private final int descriptor;
-    private boolean closed; // guarded by this
+    private boolean closed; // Guarded by this.
 
-    /// @param channel of the directory
-    /// @param descriptor of the same
+    /// @param channel a channel of the directory
+    /// @param descriptor a native file descriptor of the directory
     private SyncfsVolume(Path directory, FileChannel channel, int descriptor) {
         this.directory = directory;
         this.channel = channel;
@@ -70,7 +71,7 @@ final class SyncfsVolume implements Disk.Volume {
             throw IoExceptionMapper.of(directory, "open", e);
         }
         try (var arena = Arena.ofConfined()) {
-            // Read-only is 0 on every processor.
+            // O_RDONLY is 0 on every architecture.
             var descriptor =
                     (int) NativeCalls.OPEN.invokeExact(arena.allocateFrom(directory.toString()), 0);
             if (descriptor >= 0) {
@@ -79,7 +80,7 @@ final class SyncfsVolume implements Disk.Volume {
             channel.close();
             return Optional.empty();
         } catch (Throwable e) {
-            throw new IllegalStateException("open " + directory, e);
+            throw new IllegalStateException("the native call open() failed for " + directory, e);
         }
     }
 
@@ -92,8 +93,8 @@ final class SyncfsVolume implements Disk.Volume {
         return major > 5 || (major == 5 && Integer.parseInt(parts.group(2)) >= 8);
     }
 
-    /// Where nothing but data was left to write, some file systems leave it in the device's own
-    /// cache: the flush of a directory empties that in any case.
+    /// Calls `syncfs` and then fsyncs the directory. If only file data was dirty, some file systems
+    /// leave it in the device's write cache, which the fsync always flushes.
     @Override
     public synchronized void flush() {
         if (closed) {
@@ -103,11 +104,11 @@ final class SyncfsVolume implements Disk.Volume {
         try {
             result = (int) NativeCalls.SYNCFS.invokeExact(descriptor);
         } catch (Throwable e) {
-            throw new IllegalStateException("syncfs " + directory, e);
+            throw new IllegalStateException("the native call syncfs() failed for " + directory, e);
         }
         if (result != 0) {
             throw IoExceptionMapper.ofFlush(
-                    directory, "syncfs", new IOException("The file system reports an error"));
+                    directory, "syncfs", new IOException("the file system reported a write error"));
         }
         try {
             channel.force(true);
@@ -124,7 +125,8 @@ final class SyncfsVolume implements Disk.Volume {
                 channel.close();
                 var _ = (int) NativeCalls.CLOSE.invokeExact(descriptor);
             } catch (Throwable e) {
-                throw new IllegalStateException("close " + directory, e);
+                throw new IllegalStateException(
+                        "failed to close the file system handle of " + directory, e);
             }
         }
     }

@@ -16,14 +16,14 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Reads around the pages that a disk cannot read, and counts them to tell a few bad sectors from a
-/// failed disk.
+/// Handles read errors page by page, and counts the unreadable pages to distinguish a few bad
+/// sectors from a failed disk.
 ///
 /// An unreadable page is returned as filler bytes. All stored data has checksums, so the callers
 /// detect and repair it like any other corruption. The filler is not zero, because zeros mark space
 /// that was never written.
 ///
-/// Thread-safe. Remembers at most [#MAX_PAGES] pages of [#MAX_FILES] files.
+/// Thread-safe. Tracks at most [#MAX_PAGES] pages in [#MAX_FILES] files.
 final class UnreadablePageTracker {
 
     /// 16 MiB. One bad sector can make a whole 2 MiB folio of the page cache unreadable.

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The port through which the log reaches storage, and its adapter for real file systems.
+/// The file system abstraction through which logs access storage, and its implementations.
 ///
-/// Owns open channels and mappings, nothing else. It must not know segments, batches or offsets:
-/// the same contract test runs against the real disk and the simulated one, and the log cannot tell
-/// them apart.
+/// [Disk] and [DiskFile] define the operations and their durability guarantees, and [RealDisk]
+/// implements them. Three decorators add behavior: [FailStopDisk] rejects writes after an I/O
+/// error, [PooledDisk] limits open file descriptors, and [ReservedSpaceDisk] keeps free space for
+/// metadata.
+///
+/// This package must not depend on segments, batches or offsets. The same contract test runs
+/// against the real disk and the simulated one, so that the log behaves identically on both.
 @NullMarked
 package dev.weir.log.disk;
 

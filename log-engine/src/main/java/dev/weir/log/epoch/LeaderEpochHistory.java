@@ -8,75 +8,87 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// The leader epochs that wrote into a log, each with the offset of its first record.
+/// An immutable list of the leader epochs in a log, each with the offset of its first record. It
+/// corresponds to Kafka's leader epoch cache.
 ///
-/// A follower compares its history with its leader's to find where the two logs part (KIP-101,
-/// KIP-279), so truncation never needs a high watermark.
+/// A follower compares its history with the leader's to find where their logs diverge (KIP-101,
+/// KIP-279), so truncation never depends on the high watermark.
 ///
-/// **Invariant:** epochs and start offsets both rise strictly. An epoch that wrote nothing is not
-/// in it: the next epoch assigned at the same offset replaces it.
+/// Epochs and start offsets are both strictly increasing. An epoch without records is replaced by
+/// the next epoch that is assigned at the same offset.
 ///
-/// @param entries oldest epoch first; at most [#MAX_ENTRIES]
+/// @param entries the epochs, oldest first; at most [#MAX_ENTRIES]
 public record LeaderEpochHistory(List<Entry> entries) {
 
-    /// Most entries of one history. Each costs an election that wrote, so it bounds decoding only.
+    /// The maximum number of entries. Each one requires an election followed by a write, so in
+    /// practice this only bounds decoding.
     public static final int MAX_ENTRIES = 1 << 20;
 
     private static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES;
     private static final LeaderEpochHistory EMPTY = new LeaderEpochHistory(List.of());
 
-    /// An epoch and where it begins.
+    /// A leader epoch and its start offset.
     ///
-    /// @param leaderEpoch from 0
-    /// @param startOffset offset of the first record that this epoch wrote
+    /// @param startOffset the offset of the first record written in this epoch
     public record Entry(int leaderEpoch, long startOffset) {
 
-        /// Refuses negative numbers.
+        /// Rejects negative values with an [IllegalArgumentException].
         public Entry {
             if (leaderEpoch < 0 || startOffset < 0) {
                 throw new IllegalArgumentException(
-                        "leaderEpoch " + leaderEpoch + ", startOffset " + startOffset);
+                        "leaderEpoch "
+                                + leaderEpoch
+                                + " and startOffset "
+                                + startOffset
+                                + " must not be negative");
             }
         }
     }
 
-    /// Where an epoch ends in this log.
+    /// The end of a leader epoch in this log.
     ///
-    /// @param leaderEpoch the asked epoch, or the largest below it that this log holds
-    /// @param endOffset exclusive
+    /// @param leaderEpoch the requested epoch, or the largest lower one that the log contains
+    /// @param endOffset the end of that epoch, exclusive
     public record EpochEnd(int leaderEpoch, long endOffset) {}
 
-    /// Refuses entries that do not rise.
+    /// Rejects entries that are not strictly increasing with an [IllegalArgumentException].
     public LeaderEpochHistory {
         entries = List.copyOf(entries);
         if (entries.size() > MAX_ENTRIES) {
-            throw new IllegalArgumentException(entries.size() + " entries > " + MAX_ENTRIES);
+            throw new IllegalArgumentException(
+                    "the leader epoch history has "
+                            + entries.size()
+                            + " entries; the maximum is "
+                            + MAX_ENTRIES);
         }
         for (var i = 1; i < entries.size(); i++) {
             var before = entries.get(i - 1);
             var entry = entries.get(i);
             if (entry.leaderEpoch() <= before.leaderEpoch()
                     || entry.startOffset() <= before.startOffset()) {
-                throw new IllegalArgumentException(entry + " does not follow " + before);
+                throw new IllegalArgumentException(
+                        "leader epochs and start offsets must increase, but "
+                                + entry
+                                + " follows "
+                                + before);
             }
         }
     }
 
-    /// The history of a log that no epoch wrote into.
+    /// Returns the history without any epochs.
     public static LeaderEpochHistory empty() {
         return EMPTY;
     }
 
-    /// The newest epoch that wrote into the log.
+    /// Returns the latest epoch, or empty if the history is empty.
     public OptionalInt latestEpoch() {
         return entries.isEmpty()
                 ? OptionalInt.empty()
                 : OptionalInt.of(entries.getLast().leaderEpoch());
     }
 
-    /// The epoch that wrote an offset.
-    ///
-    /// @return empty below the oldest epoch
+    /// Returns the epoch in which `offset` was written, or empty if it is below the start of the
+    /// oldest epoch.
     public OptionalInt epochAt(long offset) {
         var low = 0;
         var high = entries.size();
@@ -91,11 +103,11 @@ public record LeaderEpochHistory(List<Entry> entries) {
         return low == 0 ? OptionalInt.empty() : OptionalInt.of(entries.get(low - 1).leaderEpoch());
     }
 
-    /// The history once this epoch has written a record at this offset.
+    /// Returns the history after a record of `leaderEpoch` is appended at `startOffset`. Returns
+    /// this history if that is already the latest epoch.
     ///
-    /// @param leaderEpoch at least the latest one; the latest one changes nothing
-    /// @param startOffset the log end before the record; at least the latest start offset
-    /// @throws IllegalArgumentException for an epoch or an offset that falls
+    /// @throws IllegalArgumentException if the epoch or the offset is below that of the latest
+    ///   entry
     public LeaderEpochHistory assign(int leaderEpoch, long startOffset) {
         if (entries.isEmpty()) {
             return new LeaderEpochHistory(List.of(new Entry(leaderEpoch, startOffset)));
@@ -103,30 +115,36 @@ public record LeaderEpochHistory(List<Entry> entries) {
         var latest = entries.getLast();
         if (leaderEpoch < latest.leaderEpoch() || startOffset < latest.startOffset()) {
             throw new IllegalArgumentException(
-                    "epoch " + leaderEpoch + " at " + startOffset + " after " + latest);
+                    "cannot assign leader epoch "
+                            + leaderEpoch
+                            + " at offset "
+                            + startOffset
+                            + ": the epoch or the offset is below the latest entry "
+                            + latest);
         }
         if (leaderEpoch == latest.leaderEpoch()) {
             return this;
         }
         var next = new ArrayList<>(entries);
         if (startOffset == latest.startOffset()) {
-            // The older epoch wrote nothing that is left.
+            // The previous epoch has no records left in the log.
             next.removeLast();
         }
         next.add(new Entry(leaderEpoch, startOffset));
         return new LeaderEpochHistory(next);
     }
 
-    /// Where the asked epoch ends in this log: the answer to a follower that holds records of it.
+    /// Returns where an epoch ends in this log, which a follower needs to find its truncation
+    /// offset.
     ///
-    /// | asked epoch | answer |
+    /// | requested epoch | result |
     /// |---|---|
-    /// | the latest | (asked, log end) |
-    /// | above the latest, or nothing written yet | empty: this log cannot say |
-    /// | below the oldest | (asked, start of the oldest) |
-    /// | otherwise | (largest epoch <= asked, start of the next one) |
+    /// | the latest | (requested, log end offset) |
+    /// | above the latest, or the history is empty | empty |
+    /// | below the oldest | (requested, start of the oldest) |
+    /// | otherwise | (largest epoch <= requested, start of the next epoch) |
     ///
-    /// @param logEndOffset exclusive end of this log
+    /// @param logEndOffset the end of this log, exclusive
     public Optional<EpochEnd> endOffsetFor(int leaderEpoch, long logEndOffset) {
         if (entries.isEmpty() || leaderEpoch > entries.getLast().leaderEpoch()) {
             return Optional.empty();
@@ -142,16 +160,15 @@ public record LeaderEpochHistory(List<Entry> entries) {
         return Optional.of(new EpochEnd(epoch, entries.get(next).startOffset()));
     }
 
-    /// The history of the log cut to this end: epochs that begin at or above it are gone.
-    ///
-    /// @param endOffset the new log end, exclusive
+    /// Returns the history without the epochs that start at or above `endOffset`, the new log end
+    /// offset.
     public LeaderEpochHistory truncateFromEnd(long endOffset) {
         var kept = entries.stream().filter(entry -> entry.startOffset() < endOffset).toList();
         return kept.size() == entries.size() ? this : new LeaderEpochHistory(kept);
     }
 
-    /// The persisted form: count (int32), then per entry epoch (int32) and start offset (int64),
-    /// big-endian. Whoever stores it adds a checksum.
+    /// Encodes the history, big-endian: the count (int32), then each entry's epoch (int32) and
+    /// start offset (int64). The encoding has no checksum; the caller adds one.
     public byte[] encode() {
         var buffer = ByteBuffer.allocate(Integer.BYTES + entries.size() * ENTRY_BYTES);
         buffer.putInt(entries.size());
@@ -161,14 +178,16 @@ public record LeaderEpochHistory(List<Entry> entries) {
         return buffer.array();
     }
 
-    /// Reads the persisted form from a buffer's position on, and moves the position behind it.
+    /// Decodes the result of [#encode] from the buffer's position, and advances the position past
+    /// it.
     ///
-    /// @throws IllegalArgumentException if the bytes are no history
+    /// @throws IllegalArgumentException if the bytes are not a valid history
     public static LeaderEpochHistory decode(ByteBuffer buffer) {
         try {
             var count = buffer.getInt();
             if (count < 0 || count > MAX_ENTRIES || count > buffer.remaining() / ENTRY_BYTES) {
-                throw new IllegalArgumentException("epoch count " + count);
+                throw new IllegalArgumentException(
+                        "invalid entry count " + count + " in the leader epoch history");
             }
             var entries = new ArrayList<Entry>(count);
             for (var i = 0; i < count; i++) {
@@ -176,7 +195,7 @@ public record LeaderEpochHistory(List<Entry> entries) {
             }
             return new LeaderEpochHistory(entries);
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("epoch history cut short", e);
+            throw new IllegalArgumentException("the leader epoch history is truncated", e);
         }
     }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Which leader epoch wrote which offsets of a partition.
+/// The leader epoch history of a partition, [LeaderEpochHistory], which maps each leader epoch to
+/// its first offset.
 ///
-/// Immutable values; no I/O, clock or thread. It must not know segments or disks: who stores a
-/// history stores its encoded bytes.
+/// This package contains only immutable values and uses no I/O, clock or threads. It must not
+/// depend on segments or disks; callers persist the encoded bytes.
 @NullMarked
 package dev.weir.log.epoch;
 

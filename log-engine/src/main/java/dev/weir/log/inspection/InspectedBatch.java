@@ -5,21 +5,18 @@ import dev.weir.record.RecordBatch;
 
 import java.nio.file.Path;
 
-/// The header of one stored batch whose CRC is right.
+/// The location and header fields of a stored batch with a valid CRC, as reported by
+/// [LogInspector].
 ///
-/// @param file segment it is in
-/// @param position where in it, in bytes
-/// @param sizeBytes of the whole batch
-/// @param baseOffset offset of its first record
-/// @param lastOffset offset of its last record, inclusive
-/// @param leaderEpoch epoch that wrote it
-/// @param recordCount records in it
-/// @param maxTimestampMs largest timestamp
-/// @param producerId -1 for none
-/// @param producerEpoch -1 for none
-/// @param baseSequence -1 for none
-/// @param attributes codec and flags, as in the header
-/// @param crc CRC-32C, as in the header
+/// @param file the segment file
+/// @param position the byte position of the batch in the file
+/// @param sizeBytes the size of the batch, including its header
+/// @param lastOffset the last offset of the batch, inclusive
+/// @param producerId the producer ID, or -1 if there is none
+/// @param producerEpoch the producer epoch, or -1 if there is none
+/// @param baseSequence the first sequence number, or -1 if there is none
+/// @param attributes the codec and flags, as stored in the header
+/// @param crc the CRC-32C stored in the header
 public record InspectedBatch(
         Path file,
         long position,

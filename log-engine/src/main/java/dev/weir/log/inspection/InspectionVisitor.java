@@ -5,27 +5,28 @@ import dev.weir.record.RecordBatch;
 
 import java.nio.file.Path;
 
-/// Is told what an inspection finds, in order of directory, segment, position.
+/// Receives the segments, batches and problems that [LogInspector] finds, ordered by directory,
+/// segment and position.
 public interface InspectionVisitor {
 
-    /// A segment begins.
+    /// Called at the start of each segment.
     ///
-    /// @param file its batches
-    /// @param baseOffset from its name
-    /// @param state what its sidecar says: `open`, `ended at N`, or what is wrong with it
+    /// @param file the segment's `.log` file
+    /// @param baseOffset the base offset in the file name
+    /// @param state the state according to the sidecar (the segment's index file): `open`, `ended
+    ///   at N`, or a description of the sidecar's problem
     default void segment(Path file, long baseOffset, String state) {}
 
-    /// A batch that belongs to the log.
+    /// Called for each valid batch of the log.
     ///
-    /// @param header its header
-    /// @param batch the whole batch; only during the call
+    /// @param batch the whole batch; valid only during the call
     default void batch(InspectedBatch header, RecordBatch batch) {}
 
-    /// Something that is as it may be, but worth knowing: unwritten space, bytes above a cut.
+    /// Called for a harmless observation, such as preallocated space or bytes left by a truncation.
     default void note(Path file, long position, String text) {}
 
-    /// Something that must not be.
+    /// Called for corruption or another inconsistency.
     ///
-    /// @param position in the file, in bytes
+    /// @param position the byte position in the file
     default void problem(Path file, long position, String text) {}
 }

@@ -11,13 +11,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Walks stored segments and checks all that can be checked of them: batch CRCs, offsets, epochs,
-/// the sidecar's identity, entries and end, and that segments follow one another.
+/// Reads segment files offline and verifies them: batch CRCs, the order of offsets and leader
+/// epochs, agreement with each segment's sidecar (its index file), and continuity between segments.
 ///
-/// **Threading:** one thread; waits for the disk.
+/// Not thread-safe. Blocks on disk I/O.
 public final class LogInspector {
 
-    /// How far below the given directory partitions are looked for: more is a loop of links.
+    /// The maximum depth at which partition directories are searched, which guards against symbolic
+    /// link loops.
     private static final int MAX_DEPTH = 8;
 
     private final Disk disk;
@@ -33,21 +34,21 @@ public final class LogInspector {
         this.visitor = visitor;
     }
 
-    /// What was seen.
+    /// The totals of an inspection.
     ///
-    /// @param segments whole or damaged
-    /// @param batches valid ones that belong to a log
-    /// @param records in these batches
-    /// @param bytes size of these batches
-    /// @param problems told to the visitor
+    /// @param segments the number of segments, including corrupt ones
+    /// @param batches the number of valid batches that are part of a log
+    /// @param records the number of records in those batches
+    /// @param bytes the size of those batches
+    /// @param problems the number of problems reported to the visitor
     public record Summary(long segments, long batches, long records, long bytes, long problems) {}
 
-    /// Inspects a segment's file, a partition's directory, a data directory, or a directory above
-    /// data directories. What is no partition's by its name is passed over, such as a directory
-    /// that is being deleted.
+    /// Inspects a segment file, a partition directory, a data directory, or a parent of data
+    /// directories. While searching for partitions, it skips the segments of directories that are
+    /// not named like a partition, such as one that is being deleted.
     ///
-    /// @throws LogException.MissingFileException if nothing of this name is there
-    /// @throws IllegalArgumentException if it is a file that is no segment
+    /// @throws LogException.MissingFileException if the path does not exist
+    /// @throws IllegalArgumentException if the path is a file other than a segment
     public static Summary inspect(Disk disk, Path path, InspectionVisitor visitor) {
         var inspector = new LogInspector(disk, visitor);
         inspector.inspect(path);
@@ -66,7 +67,7 @@ public final class LogInspector {
         if (!disk.isDirectory(path)) {
             var base = SegmentFileNames.offsetIn(nameOf(path), SegmentFileNames.LOG);
             if (base.isEmpty()) {
-                throw new IllegalArgumentException("not a segment: " + path);
+                throw new IllegalArgumentException("not a segment file: " + path);
             }
             var directory = Optional.ofNullable(path.getParent()).orElse(Path.of(""));
             inspectPartition(directory, List.of(base.getAsLong()));

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.file.Path;
 
-/// Walks one segment.
+/// Verifies the batches of one segment file against their CRCs and the segment's sidecar (its index
+/// file), on behalf of [LogInspector].
 final class SegmentInspector {
 
     private final Disk disk;
@@ -34,10 +35,10 @@ final class SegmentInspector {
     private int leaderEpoch;
     private long position;
 
-    /// Where a segment ended.
+    /// The end of a segment, against which the next segment is checked.
     ///
-    /// @param offset exclusive; -1 before the first segment
-    /// @param leaderEpoch of its last batch
+    /// @param offset the end offset, exclusive; -1 before the first segment
+    /// @param leaderEpoch the epoch of the last batch
     record End(long offset, int leaderEpoch) {
 
         static End none() {
@@ -68,7 +69,10 @@ final class SegmentInspector {
             visitor.problem(
                     file,
                     0,
-                    "begins at " + baseOffset + ", the one below ends at " + previous.offset());
+                    "the segment starts at offset "
+                            + baseOffset
+                            + ", but the previous segment ends at offset "
+                            + previous.offset());
         }
         try (var log = disk.open(file)) {
             var window = new BufferedBatchReader(log, log.sizeBytes());
@@ -80,27 +84,38 @@ final class SegmentInspector {
     private String readSidecar() {
         var path = directory.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.SIDECAR));
         if (!disk.exists(path)) {
-            visitor.problem(file, 0, "has no sidecar");
+            visitor.problem(file, 0, "the segment has no sidecar file");
             return "no sidecar";
         }
         var content = SegmentSidecar.read(disk, path);
         if (content.isEmpty()) {
-            visitor.problem(path, 0, "is damaged");
-            return "sidecar damaged";
+            visitor.problem(path, 0, "the sidecar's header is corrupt");
+            return "sidecar corrupt";
         }
         var identity = content.get().identity();
         var name =
                 TopicIdPartition.validated(identity.topicId(), identity.partition())
                         .directoryName();
-        // Absolute: a relative path may be "." and say nothing.
+        // Use the absolute path, because a relative one such as "." does not contain the
+        // directory's name.
         var directoryName = directory.toAbsolutePath().normalize().getFileName();
         if (!name.equals(String.valueOf(directoryName)) || identity.baseOffset() != baseOffset) {
-            visitor.problem(path, 0, "belongs to " + name + " at " + identity.baseOffset());
+            visitor.problem(
+                    path,
+                    0,
+                    "the sidecar belongs to the segment of "
+                            + name
+                            + " with base offset "
+                            + identity.baseOffset());
             return "sidecar of another segment";
         }
         sidecar = content.get();
         if (!sidecar.isIntact()) {
-            visitor.problem(path, 0, "is damaged or torn behind what it says first");
+            visitor.problem(
+                    path,
+                    0,
+                    "the sidecar has a corrupt or partially written entry; later entries are"
+                            + " ignored");
         }
         return end() == null ? "open" : "ended at " + end().offset();
     }
@@ -119,7 +134,10 @@ final class SegmentInspector {
             }
             if (batch.nextOffset() > nextBaseOffset) {
                 visitor.note(
-                        file, position, "bytes above the next segment's base are no part of it");
+                        file,
+                        position,
+                        "the remaining bytes are ignored because they extend beyond the next"
+                                + " segment's base offset");
                 return;
             }
             inspectBatch(batch);
@@ -132,9 +150,15 @@ final class SegmentInspector {
         if (!window.isZeroFrom(position)) {
             visitor.problem(file, position, reason(check));
         } else if (end() != null) {
-            visitor.problem(file, position, "ends early: the sidecar says " + end());
+            visitor.problem(
+                    file,
+                    position,
+                    "the segment ends early; its sidecar records the end as " + end());
         } else {
-            visitor.note(file, position, (sizeBytes - position) + " bytes not written yet");
+            visitor.note(
+                    file,
+                    position,
+                    (sizeBytes - position) + " bytes are preallocated and not written yet");
         }
     }
 
@@ -142,9 +166,10 @@ final class SegmentInspector {
         return switch (check) {
             case BatchValidationResult.Malformed(var field, var reason) -> field + ": " + reason;
             case BatchValidationResult.TooLarge(var size, var limit) ->
-                    "a batch of " + size + " bytes, above " + limit;
+                    "the batch size of " + size + " bytes exceeds the limit of " + limit + " bytes";
             case BatchValidationResult.Valid(var batch) -> batch.toString();
-            // Of what producers send; a stored batch's records are not looked at.
+            // These results occur only for produced batches; the records of stored batches are not
+            // parsed.
             case BatchValidationResult.RecordTooLarge _,
                     BatchValidationResult.DecompressedTooLarge _,
                     BatchValidationResult.WrongMaxTimestamp _,
@@ -160,20 +185,37 @@ final class SegmentInspector {
         }
         if (position != end.position() || chain != end.chain() || expectedOffset > end.offset()) {
             visitor.problem(
-                    file, position, "ends at " + expectedOffset + ": the sidecar says " + end);
+                    file,
+                    position,
+                    "the batches end at offset "
+                            + expectedOffset
+                            + " and do not match the end recorded in the sidecar: "
+                            + end);
         }
         expectedOffset = Math.max(expectedOffset, end.offset());
         if (sizeBytes > position) {
-            visitor.note(file, position, (sizeBytes - position) + " bytes above the end");
+            visitor.note(
+                    file,
+                    position,
+                    (sizeBytes - position) + " bytes after the end of the segment are ignored");
         }
     }
 
     private void inspectBatch(RecordBatch batch) {
         if (batch.baseOffset() < expectedOffset) {
-            visitor.problem(file, position, "offset falls below " + expectedOffset + ": " + batch);
+            visitor.problem(
+                    file,
+                    position,
+                    "the base offset is below the expected offset "
+                            + expectedOffset
+                            + ": "
+                            + batch);
         }
         if (batch.leaderEpoch() < leaderEpoch) {
-            visitor.problem(file, position, "epoch falls below " + leaderEpoch + ": " + batch);
+            visitor.problem(
+                    file,
+                    position,
+                    "the leader epoch is below the previous epoch " + leaderEpoch + ": " + batch);
         }
         compareWithEntry(batch);
         visitor.batch(InspectedBatch.of(file, position, batch), batch);
@@ -196,7 +238,13 @@ final class SegmentInspector {
         var actual =
                 new Entry(batch.baseOffset(), Math.toIntExact(position), maxTimestampMs, chain);
         if (!entry.equals(actual)) {
-            visitor.problem(file, position, "is not as written: " + actual + ", sidecar " + entry);
+            visitor.problem(
+                    file,
+                    position,
+                    "the batches do not match the index: computed "
+                            + actual
+                            + ", but the sidecar has "
+                            + entry);
         }
     }
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Looks at stored segments offline: what `weir log dump` and `weir log verify` show.
+/// Offline inspection of segment files, for `weir log dump` and `weir log verify`. [LogInspector]
+/// walks the files and reports their batches and problems to an [InspectionVisitor].
 ///
-/// Reads only; takes no lock, recovers nothing, owns nothing. What it says of a log that is being
-/// written is true for the moment it looked. Must not see a running log.
+/// Inspection is read-only: it takes no lock and performs no recovery. Results for a log that is
+/// being written reflect the moment at which each file was read. This package must not depend on
+/// open logs.
 @NullMarked
 package dev.weir.log.inspection;
 

@@ -13,28 +13,30 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The producers that wrote into one partition, each with its epoch and its last five batches.
+/// Tracks the epoch and the last five batches of each idempotent producer of a partition, to detect
+/// duplicates and sequence gaps. It corresponds to Kafka's `ProducerStateManager`.
 ///
-/// Rules (KIP-98, and KAFKA-19880 for the first batch):
-/// - A producer, and each new epoch of it, begins at sequence 0. Any other first sequence is a gap.
-/// - Within an epoch sequences follow each other; after [Integer#MAX_VALUE] comes 0.
-/// - A batch equal in epoch, base and last sequence to one of the last five is a duplicate. Five is
-///   also the most batches a producer may have unanswered, so every retry is recognised.
-/// - State that was idle for 24 h is gone. So is, above [#maxProducers], the longest idle
-///   producer's.
+/// The rules follow KIP-98, and KAFKA-19880 for the first batch:
+/// - A new producer, and each new epoch of a producer, must start at sequence 0.
+/// - Within an epoch, sequences are consecutive and wrap from [Integer#MAX_VALUE] to 0.
+/// - A batch with the same epoch, base sequence and last sequence as one of the last five is a
+///   duplicate. A producer has at most five batches in flight, so every retry is recognized.
+/// - A producer's state expires after 24 hours without an append. Above [#maxProducers], the
+///   producer that has been idle longest is evicted.
 ///
-/// **Threading:** owned by the partition's writer.
+/// The state always reflects exactly the batches below [#mapEndOffset].
 ///
-/// **Invariant:** holds exactly what the batches below [#mapEndOffset] say.
+/// Not thread-safe: used only by the partition's writer.
 public final class ProducerStates {
 
-    /// Batches remembered a producer; also the most it may have unanswered.
+    /// The number of batches kept per producer, which is also the maximum that it may have in
+    /// flight.
     public static final int MAX_BATCHES = 5;
 
-    /// How long an idle producer is remembered, in milliseconds: 24 h.
+    /// The time after which an idle producer's state expires, in milliseconds (24 hours).
     public static final long EXPIRATION_MS = 24L * 60 * 60 * 1000;
 
-    /// Producers remembered a partition, unless configured otherwise.
+    /// The default maximum number of producers tracked per partition.
     public static final int DEFAULT_MAX_PRODUCERS = 10_000;
 
     private static final String SNAPSHOT_KIND = "PROD";
@@ -43,7 +45,7 @@ public final class ProducerStates {
     private static final int PRODUCER_BYTES = 2 * Long.BYTES + Short.BYTES + Byte.BYTES;
     private static final int BATCH_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES;
 
-    /// In order of last append, longest idle first.
+    /// The state by producer ID, least recently appended first.
     private final LinkedHashMap<Long, State> states = new LinkedHashMap<>(2);
 
     private final int maxProducers;
@@ -59,39 +61,46 @@ public final class ProducerStates {
         }
     }
 
-    /// @param maxProducers most producers remembered, at least 1
-    /// @param mapEndOffset log offset up to which the log was looked at: its start
+    /// Creates an empty state.
+    ///
+    /// @param maxProducers the maximum number of producers to track, at least 1
+    /// @param mapEndOffset the offset from which batches will be applied, normally the log start
+    ///   offset
     public ProducerStates(int maxProducers, long mapEndOffset) {
         if (maxProducers < 1 || mapEndOffset < 0) {
             throw new IllegalArgumentException(
-                    "producersMax " + maxProducers + ", mapEndOffset " + mapEndOffset);
+                    "maxProducers "
+                            + maxProducers
+                            + " must be positive and mapEndOffset "
+                            + mapEndOffset
+                            + " must not be negative");
         }
         this.maxProducers = maxProducers;
         this.mapEndOffset = mapEndOffset;
     }
 
-    /// Exclusive end of the part of the log that this state reflects.
+    /// Returns the exclusive end of the part of the log that this state reflects.
     public long mapEndOffset() {
         return mapEndOffset;
     }
 
-    /// Most producers remembered.
+    /// Returns the maximum number of producers that are tracked.
     public int maxProducers() {
         return maxProducers;
     }
 
-    /// Judges a batch against what the log holds. Changes nothing.
+    /// Checks a batch's epoch and sequence numbers against its producer's state. Does not change
+    /// the state.
     ///
-    /// @param producerId from 0
-    /// @param producerEpoch from 0
-    /// @param baseSequence from 0
-    /// @param recordCount sequences the batch takes, at least 1
-    /// @param nowMs wall time, milliseconds since the Unix epoch
+    /// @param recordCount the number of sequence numbers that the batch uses, at least 1
+    /// @param nowMs the wall-clock time, in milliseconds since the Unix epoch
+    /// @throws IllegalArgumentException if the producer ID, epoch or sequence is negative, or
+    ///   `recordCount` is not positive
     public SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         if (producerId < 0 || producerEpoch < 0 || baseSequence < 0 || recordCount < 1) {
             throw new IllegalArgumentException(
-                    "producer %d epoch %d sequence %d count %d"
+                    "invalid producer batch: producer id %d, epoch %d, base sequence %d, record count %d"
                             .formatted(producerId, producerEpoch, baseSequence, recordCount));
         }
         var state = unexpiredState(producerId, nowMs);
@@ -127,10 +136,12 @@ public final class ProducerStates {
                 : new SequenceCheck.OutOfOrder(expected);
     }
 
-    /// Takes a batch that was appended to the log: by this leader after [#check], by a follower, or
-    /// read again at recovery. The log is right, so nothing is checked but that it goes forward.
+    /// Applies a batch that is in the log: appended by the leader after [#check], appended by a
+    /// follower, or replayed during recovery. The log is authoritative, so the only check is that
+    /// offsets do not decrease.
     ///
-    /// @param nowMs wall time; what is read again at recovery counts as appended now
+    /// @param nowMs the wall-clock time; a batch replayed during recovery counts as appended at
+    ///   this time
     public void append(
             long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {
         advanceTo(batch.lastOffset() + 1);
@@ -147,18 +158,21 @@ public final class ProducerStates {
         evict();
     }
 
-    /// Says that the log was looked at up to here, where the batches have no producer.
+    /// Advances [#mapEndOffset] over batches that have no producer ID.
     ///
-    /// @param endOffset exclusive; at least [#mapEndOffset]
+    /// @param endOffset the new end, exclusive; at least [#mapEndOffset]
     public void advanceTo(long endOffset) {
         if (endOffset < mapEndOffset) {
             throw new IllegalStateException(
-                    "producer state at " + mapEndOffset + " cannot go to " + endOffset);
+                    "cannot move the producer state back from offset "
+                            + mapEndOffset
+                            + " to "
+                            + endOffset);
         }
         mapEndOffset = endOffset;
     }
 
-    /// Those that are remembered, the longest idle first.
+    /// Returns the producers that have not expired, least recently appended first.
     public List<ActiveProducer> active(long nowMs) {
         var active = new ArrayList<ActiveProducer>();
         states.forEach(
@@ -176,14 +190,15 @@ public final class ProducerStates {
         return active;
     }
 
-    /// The last offset of the newest batch of each producer.
+    /// Returns the last offset of each producer's latest batch.
     public Set<Long> lastOffsets() {
         var offsets = new HashSet<Long>();
         states.values().forEach(state -> offsets.add(state.batches.getLast().lastOffset()));
         return offsets;
     }
 
-    /// What a log that begins at an offset has to know of the batches that it does not have.
+    /// Returns a copy with only the tracked batches below `offset`. This is the initial state for a
+    /// log that starts at that offset.
     ///
     /// @param offset at most [#mapEndOffset]
     public ProducerStates snapshotAt(long offset) {
@@ -204,20 +219,18 @@ public final class ProducerStates {
         return snapshot;
     }
 
-    /// Whether a cut left the state exact.
+    /// Indicates whether the state is still complete after a truncation.
     public enum TruncationResult {
-        /// The state is that of the log below the cut.
+        /// The state is correct for the truncated log.
         EXACT,
-        /// All that was remembered of some producer lay at or above the cut, so what it wrote
-        /// before is in older batches only. This state must be replaced by a snapshot at or below
-        /// the cut, or by an empty one at the log's start, and the batches up to the cut appended
-        /// to it.
+        /// All tracked batches of some producer were truncated, so its earlier state is only in the
+        /// log. The caller must replace this state: load a snapshot at or below the new end, or
+        /// start empty at the log start, and replay the batches up to the new end.
         REBUILD_NEEDED
     }
 
-    /// Drops the batches at or above a cut. A cut at or above [#mapEndOffset] drops nothing.
-    ///
-    /// @param endOffset the new log end, exclusive
+    /// Removes the batches at or above `endOffset`, the new log end offset. Does nothing if that is
+    /// at or above [#mapEndOffset].
     public TruncationResult truncateTo(long endOffset) {
         if (endOffset >= mapEndOffset) {
             return TruncationResult.EXACT;
@@ -235,20 +248,19 @@ public final class ProducerStates {
         return uncertain ? TruncationResult.REBUILD_NEEDED : TruncationResult.EXACT;
     }
 
-    /// The state as bytes: a [ChecksummedFrame] of kind `PROD`, so they can be stored or sent as
-    /// they are.
+    /// Encodes the state as a [ChecksummedFrame] of kind `PROD`, which can be stored or sent as is.
     ///
     /// | size | field |
     /// |-----:|---|
     /// | 8 | `mapEndOffset` |
-    /// | 4 | number of producers, longest idle first; each: |
-    /// | 8 | producer id |
+    /// | 4 | number of producers; for each, least recently appended first: |
+    /// | 8 | producer ID |
     /// | 2 | producer epoch |
-    /// | 8 | time of last append, milliseconds since the Unix epoch |
-    /// | 1 | number of batches, 1 to 5, oldest first; each: |
+    /// | 8 | time of the last append, in milliseconds since the Unix epoch |
+    /// | 1 | number of batches, 1 to 5; for each, oldest first: |
     /// | 4, 4 | base sequence, last sequence |
     /// | 8, 8 | base offset, last offset |
-    /// | 8 | timestamp, milliseconds since the Unix epoch |
+    /// | 8 | timestamp, in milliseconds since the Unix epoch |
     public byte[] encodeSnapshot() {
         var bytes = HEADER_BYTES;
         for (var state : states.values()) {
@@ -270,11 +282,11 @@ public final class ProducerStates {
         }
     }
 
-    /// Reads a snapshot.
+    /// Decodes the result of [#encodeSnapshot].
     ///
-    /// @param maxProducers most producers remembered; of more the longest idle are left out
-    /// @return empty if the bytes are no whole snapshot of a version known here: the state is then
-    ///   rebuilt from an older snapshot or from the log's start
+    /// @param maxProducers the maximum number of producers to track; those idle longest are dropped
+    /// @return empty if the snapshot is corrupt or has an unsupported version, in which case the
+    ///   caller rebuilds the state from an older snapshot or from the log start
     public static Optional<ProducerStates> decodeSnapshot(byte[] bytes, int maxProducers) {
         return switch (ChecksummedFrame.decode(SNAPSHOT_KIND, SNAPSHOT_VERSION, bytes)) {
             case ChecksummedFrame.DecodeResult.Valid(_, var payload) ->

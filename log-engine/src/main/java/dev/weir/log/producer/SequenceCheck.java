@@ -1,34 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-/// What a partition makes of the sequence numbers of one batch. Every case is expected in a healthy
-/// cluster.
+/// The result of checking an idempotent producer's batch against its epoch and last sequence
+/// numbers in a partition (KIP-98). All cases can occur in a healthy cluster.
 public sealed interface SequenceCheck {
 
     /// The batch is the producer's next one, or the first of a new producer or epoch.
     record InOrder() implements SequenceCheck {}
 
-    /// The batch is in the log already. It is answered like the first time, and under the same
-    /// rule: not before the high watermark has passed it.
+    /// The batch is already in the log. The producer gets the same response as for the original,
+    /// and likewise not before the high watermark has passed the batch.
     ///
-    /// @param baseOffset offset of its first record
-    /// @param lastOffset offset of its last record, inclusive
-    /// @param maxTimestampMs its largest timestamp as stored, which is the log append time if the
+    /// @param baseOffset the offset of the first record
+    /// @param lastOffset the offset of the last record, inclusive
+    /// @param maxTimestampMs the stored maximum timestamp, which is the log append time if the
     ///   leader set one
     record Duplicate(long baseOffset, long lastOffset, long maxTimestampMs)
             implements SequenceCheck {}
 
-    /// The batch leaves a gap, or repeats what is too old to be recognised; it is not written.
+    /// The batch leaves a sequence gap, or is a retry that is too old to be recognized. It is not
+    /// appended.
     ///
-    /// @param expectedSequence the base sequence of the producer's next batch
+    /// @param expectedSequence the base sequence that the producer's next batch must have
     record OutOfOrder(int expectedSequence) implements SequenceCheck {}
 
-    /// A newer instance of the producer has written.
+    /// The producer is fenced: a batch with a newer producer epoch has been appended.
     ///
-    /// @param currentEpoch the newest producer epoch this partition has seen
+    /// @param currentEpoch the producer's latest epoch in this partition
     record FencedEpoch(short currentEpoch) implements SequenceCheck {}
 
-    /// Nothing is known of the producer, and the batch is not its first: its state expired, was
-    /// evicted or removed. The producer takes a new epoch and begins at sequence 0.
+    /// The partition has no state for the producer, and the batch does not start at sequence 0. The
+    /// state has expired, or was evicted or truncated. The producer must bump its epoch and restart
+    /// at sequence 0.
     record UnknownProducer() implements SequenceCheck {}
 }

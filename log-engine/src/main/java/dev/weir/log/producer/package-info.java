@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What a partition remembers of its producers, so that a retry is recognised and a gap refused.
+/// The per-partition state of idempotent producers, which detects duplicate batches and sequence
+/// gaps (KIP-98). [ProducerStates] holds the state and returns a [SequenceCheck] for each batch.
 ///
-/// Owned by the partition's writer; no I/O, clock or thread: the time is an argument. It must not
-/// know segments or disks.
+/// The state is owned by the partition's writer. This package uses no I/O or threads and receives
+/// the time as an argument. It must not depend on segments or disks.
 @NullMarked
 package dev.weir.log.producer;
 

@@ -22,18 +22,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// Finds out what the beginning of a batch was before the disk changed a bit of it: base offset,
-/// length, leader epoch and magic lie outside the batch's checksum.
+/// Repairs single-bit corruption in the batch header fields that the batch CRC does not cover: the
+/// base offset, length, leader epoch and magic byte.
 ///
-/// | changed | what tells |
+/// | corrupt field | evidence for the original value |
 /// |---|---|
-/// | length, magic | with what it was, the batch fits its checksum |
-/// | base offset | the batch begins where the one before it ends, and the next one goes on there |
-/// | leader epoch | the epoch history, or the batches around it: [LeaderEpochInference] |
+/// | length, magic | with that value, the batch matches its CRC |
+/// | base offset | the batch starts where the previous one ends, and the next one continues from it |
+/// | leader epoch | the epoch history or the neighboring batches; see [LeaderEpochInference] |
 ///
-/// What is not certain stays as it is, and is judged as damage.
+/// A field whose original value is uncertain is left unchanged, and recovery treats it as
+/// corruption.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class BatchHeaderRepair {
 
     private final BufferedBatchReader window;
@@ -41,13 +42,13 @@ final class BatchHeaderRepair {
     private final SegmentRecoveryScanner.Request request;
     private final List<RepairedHeader> repairs = new ArrayList<>();
 
-    /// A beginning of a batch as it was written.
+    /// The original start of a batch header.
     ///
-    /// @param position of the batch
-    /// @param bytes that the checksum leaves out
+    /// @param position the position of the batch in the file
+    /// @param bytes the header bytes that precede the CRC
     record RepairedHeader(long position, ByteBuffer bytes) {}
 
-    /// @param fileBytes where the window ends
+    /// @param fileBytes the position at which `window` ends
     BatchHeaderRepair(
             BufferedBatchReader window, long fileBytes, SegmentRecoveryScanner.Request request) {
         this.window = window;
@@ -55,8 +56,8 @@ final class BatchHeaderRepair {
         this.request = request;
     }
 
-    /// Gives a segment's batches back what they began with, if anything. Durable on return; a crash
-    /// half-way leaves the rest to the next opening.
+    /// Writes repaired headers to a segment file. Durable on return. After a crash partway, the
+    /// next recovery repairs the rest.
     static void writeBack(Disk disk, Path log, List<RepairedHeader> headers) {
         if (headers.isEmpty()) {
             return;
@@ -67,15 +68,15 @@ final class BatchHeaderRepair {
         }
     }
 
-    /// What was found out of batches that were taken, lowest first.
+    /// Returns the repairs of all accepted batches, in file order.
     List<RepairedHeader> repairs() {
         return List.copyOf(repairs);
     }
 
-    /// Notes that a batch is taken as this header has it.
+    /// Records a repair if the header of an accepted batch differs from the bytes in the file.
     void accept(long position, RecordBatch batch) {
         if (batch.buffer().isDirect()) {
-            return; // A view into the window: as the file has it.
+            return; // A direct buffer is the read window, so it is unmodified.
         }
         var original = ByteBuffer.allocate(CRC_POSITION);
         original.put(0, batch.buffer(), batch.position(), CRC_POSITION);
@@ -84,10 +85,11 @@ final class BatchHeaderRepair {
         }
     }
 
-    /// The batch at a position that is none as it is, because its length, its magic or the sign of
-    /// its base offset has changed.
+    /// Tries to repair an invalid batch whose length, magic byte or base offset sign bit is
+    /// corrupt.
     ///
-    /// @return only its header may be read; empty if none of them explains what is there
+    /// @return a view of which only the header may be read, or empty if no such repair makes the
+    ///   batch valid
     Optional<RecordBatch> repairFraming(long position) {
         var header = window.copy(position, HEADER_BYTES).orElse(null);
         if (header == null) {
@@ -126,7 +128,8 @@ final class BatchHeaderRepair {
                 .map(_ -> batch);
     }
 
-    /// Whether a batch may end here: only then its checksum is worth the reading.
+    /// Returns whether a batch could end at this position. This cheap test avoids computing most
+    /// CRCs.
     private boolean isBoundary(long position) {
         if (position == fileBytes
                 || window.headerAt(position) instanceof BatchValidationResult.Valid) {
@@ -136,16 +139,17 @@ final class BatchHeaderRepair {
         return window.copy(position, count).orElseThrow().equals(ByteBuffer.allocate(count));
     }
 
-    /// A valid batch with the base offset that it was written with.
+    /// Returns the batch with its original base offset, or with the stored one if there is no
+    /// evidence of corruption.
     ///
-    /// @param expected where the batch before it ends
-    /// @return the same where nothing has changed, as far as anybody can say
+    /// @param stored a batch with a valid CRC
+    /// @param expected the end offset of the previous batch
     RecordBatch repairBaseOffset(long position, RecordBatch stored, long expected) {
         if (Long.bitCount(stored.baseOffset() ^ expected) != 1
                 || expected >= request.nextBaseOffset()) {
             return stored;
         }
-        // What lies behind is read now, and the view of this one is gone then.
+        // Copy the header, because reading ahead invalidates the view.
         var batch = copyHeader(stored);
         if (continuesAt(position, batch, expected + batch.lastOffsetDelta() + 1)) {
             RecordBatch.stamp(batch.buffer(), 0, expected, batch.leaderEpoch());
@@ -153,15 +157,17 @@ final class BatchHeaderRepair {
         return batch;
     }
 
-    /// Whether the log goes on at this offset behind a batch. A log that was compacted has gaps, so
-    /// that an offset above the expected one may be right; what follows it is higher still then.
+    /// Returns whether the log continues at offset `end` after the batch. A compacted log has gaps,
+    /// so a base offset above the expected one can be correct, but then the following offsets are
+    /// higher still.
     private boolean continuesAt(long position, RecordBatch batch, long end) {
         if (end == request.recoveryPoint() && request.nextBaseOffset() == Long.MAX_VALUE) {
-            return true; // What had been durable ended with a batch.
+            return true; // The recovery point is always a batch boundary.
         }
         var following = followingBatches(position + batch.sizeBytes());
         return switch (following.size()) {
-            // The last of its segment: as it is, it would reach into the next one, or fall behind.
+            // This is the segment's last batch. Repair it if it would otherwise overlap the
+            // previous batch or the next segment.
             case 0 ->
                     batch.baseOffset() < end - batch.lastOffsetDelta() - 1
                             || (batch.nextOffset() > request.nextBaseOffset()
@@ -174,10 +180,10 @@ final class BatchHeaderRepair {
         };
     }
 
-    /// A valid batch with the leader epoch that it was written with.
+    /// Returns the batch with its original leader epoch, or empty if that epoch is uncertain.
     ///
-    /// @param epochs history of the batches below it
-    /// @return the same where nothing has changed; empty if its epoch is not certain
+    /// @param stored a batch with a valid CRC
+    /// @param epochs the history of the preceding batches
     Optional<RecordBatch> repairEpoch(
             long position, RecordBatch stored, LeaderEpochHistory epochs) {
         var offset = stored.baseOffset();
@@ -203,10 +209,11 @@ final class BatchHeaderRepair {
         return original.isPresent() ? Optional.of(batch) : Optional.empty();
     }
 
-    /// The same of a batch that is damaged itself: what lies around it tells nothing then.
+    /// Sets the leader epoch of a batch with an invalid CRC from the stored history alone, without
+    /// using the neighboring batches.
     ///
-    /// @param header changed where the history knows better
-    /// @return whether it does
+    /// @param header the header, which is modified in place
+    /// @return whether the history determines the epoch
     boolean stampKnownEpoch(RecordBatch header) {
         var offset = header.baseOffset();
         var storedEpoch = storedEpochAt(offset);
@@ -217,19 +224,21 @@ final class BatchHeaderRepair {
         return true;
     }
 
-    /// What the history says of an offset: a batch there has no older epoch.
+    /// Returns the stored history's epoch for an offset, which is a lower bound for the batch at
+    /// that offset.
     private OptionalInt storedEpochAt(long offset) {
         return request.storedEpochs().epochAt(offset);
     }
 
-    /// Whether the history was written when the batch at an offset was in the log: it is written
-    /// before a flush proves the first batch of an epoch, and has all epochs below its last one.
+    /// Returns whether the stored history was written after the batch at `offset`. The history is
+    /// written before the first batch of an epoch counts as durable, and it is complete below its
+    /// last entry.
     private boolean isEpochCertain(long offset) {
         return offset < request.recoveryPoint()
                 || offset < request.storedEpochs().entries().getLast().startOffset();
     }
 
-    /// Up to two whole batches from a position on.
+    /// Returns the headers of up to two valid batches, starting at `position`.
     private List<RecordBatch> followingBatches(long position) {
         var found = new ArrayList<RecordBatch>();
         for (var at = position; found.size() < 2 && at < fileBytes; ) {

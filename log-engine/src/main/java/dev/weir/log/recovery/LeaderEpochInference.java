@@ -4,26 +4,26 @@ package dev.weir.log.recovery;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// What there is to tell with which leader epoch a batch was written: its checksum leaves that out.
+/// Infers the original leader epoch of a batch from the epoch history and the neighboring batches.
+/// The batch CRC does not cover that field, so it cannot reveal corruption there.
 ///
-/// Epochs never fall in a log, and a crash cannot make them fall: no position is written twice, so
-/// what lies behind a batch came later. Where one does not fit, a disk has changed it, or the one
-/// beside it.
+/// Epochs never decrease within a log, even after a crash, because no file position is written
+/// twice. An epoch that is out of order therefore means that it, or that of a neighboring batch, is
+/// corrupt.
 ///
-/// Pure.
-///
-/// @param storedEpoch what the batch says
-/// @param minEpoch the newest epoch of the batches before it, or what the history says here if that
-///   is newer
-/// @param isExact whether the history knows this batch: then its epoch is `atLeast`
-/// @param followingEpochs epochs of the next two batches, or of as many as there are
+/// @param storedEpoch the epoch in the batch header
+/// @param minEpoch the latest epoch of the preceding batches, or the history's epoch for this
+///   offset if that is higher
+/// @param isExact whether the history covers this batch, in which case its epoch is `minEpoch`
+/// @param followingEpochs the epochs of up to two following batches
 record LeaderEpochInference(
         int storedEpoch, int minEpoch, boolean isExact, List<Integer> followingEpochs) {
 
-    /// What the batch says, if that fits; else the only epoch that fits and differs in one bit.
+    /// Returns the stored epoch if it is consistent, and otherwise the only consistent epoch that
+    /// differs from it in one bit.
     ///
-    /// @return empty if it is not certain. To guess would be worse than to refuse: with an epoch
-    ///   older than its own, a record of a replaced leader could pass for one of its successor's
+    /// @return empty if the epoch is uncertain. A guess would be worse than failing recovery: with
+    ///   a wrong epoch, a record of a deposed leader could be mistaken for one of its successor.
     OptionalInt originalEpoch() {
         if (isExact) {
             return uniqueCandidate(minEpoch, minEpoch);
@@ -32,7 +32,7 @@ record LeaderEpochInference(
                 && (followingEpochs.isEmpty() || storedEpoch <= followingEpochs.getFirst())) {
             return OptionalInt.of(storedEpoch);
         }
-        // One batch alone that says less may be the one that has changed.
+        // If only one following batch has a lower epoch, that batch could be the corrupt one.
         var isOutvoted =
                 followingEpochs.size() > 1
                         && storedEpoch > followingEpochs.getFirst()

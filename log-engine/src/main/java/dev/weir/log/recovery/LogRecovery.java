@@ -23,14 +23,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Makes a partition's directory into a log again: scans, decides by [SegmentRecoveryPolicy], acts.
+/// Recovers a partition's log when it is opened: scans the segments, chooses an action for each
+/// with [SegmentRecoveryPolicy], and truncates or deletes what a crash left incomplete.
 ///
-/// Everything is judged before anything is changed. Then it acts in truncation's order: segments
-/// that go are renamed away highest first, each durably, and only then is the cut recorded. What is
-/// kept is synced, and where a sync proves nothing copied, before this returns. A crash at any
-/// point leaves a directory from which the same comes out.
+/// After completing any interrupted compaction swap, it evaluates all segments before it changes
+/// anything. Changes follow the order of a truncation: dropped segments are durably renamed,
+/// highest first, and only then is the new end recorded. Everything that is kept is flushed before
+/// recovery returns, or copied if an earlier I/O error makes a flush unreliable. After a crash at
+/// any point, another recovery produces the same result.
 ///
-/// **Threading:** one thread, before the log exists.
+/// Not thread-safe. Runs before the log is opened.
 public final class LogRecovery {
 
     private final PartitionFiles files;
@@ -40,7 +42,7 @@ public final class LogRecovery {
     private final List<SegmentDecision> decisions = new ArrayList<>();
     private final List<Long> segmentsToDrop = new ArrayList<>();
 
-    /// Wholly below the log start: their removal was under way.
+    /// The segments entirely below the log start offset, whose deletion was interrupted.
     private final List<Long> expired = new ArrayList<>();
 
     private LeaderEpochHistory storedEpochs = LeaderEpochHistory.empty();
@@ -48,41 +50,42 @@ public final class LogRecovery {
     private long logStartOffset;
     private long scannedBytes;
 
-    /// Whether there is nothing to sync: the log is as a flush that proved all of it left it.
+    /// Whether the files are exactly as a complete flush left them, so that nothing needs to be
+    /// synced.
     private boolean isUnmodified = true;
 
-    /// What is asked for.
+    /// The parameters of a recovery.
     ///
-    /// @param recoveryPoint offset below which everything had been durable
-    /// @param mode what to do about damage below it
-    /// @param indexIntervalBytes between entries of a new index
-    /// @param fullScanFromOffset base offset of the first segment that is read as a whole, whatever
-    ///   is known of it; `Long.MAX_VALUE` for none
+    /// @param recoveryPoint the offset below which all records were durable
+    /// @param mode how to handle corruption and unflushed data
+    /// @param indexIntervalBytes the number of bytes between the entries of a rebuilt index
+    /// @param fullScanFromOffset the base offset from which segments are scanned completely, even
+    ///   below the recovery point; `Long.MAX_VALUE` for none
     public record Request(
             long recoveryPoint,
             RecoveryMode mode,
             int indexIntervalBytes,
             long fullScanFromOffset) {
 
-        /// Reads only what has to be read.
+        /// Creates a request that scans only what is necessary.
         public Request(long recoveryPoint, RecoveryMode mode, int indexIntervalBytes) {
             this(recoveryPoint, mode, indexIntervalBytes, Long.MAX_VALUE);
         }
 
-        /// The same once a segment turned out to have a damaged header.
+        /// Returns a copy that scans completely from a segment that was found to have a corrupt
+        /// header.
         public Request withFullScanFrom(long baseOffset) {
             return new Request(recoveryPoint, mode, indexIntervalBytes, baseOffset);
         }
     }
 
-    /// What came out.
+    /// The recovered log.
     ///
-    /// @param segments lowest first, sealed, durable
-    /// @param logStartOffset first offset
-    /// @param logEndOffset exclusive
-    /// @param epochs history of what was kept
-    /// @param scannedBytes read and checked
-    /// @param findings what was not as a clean close leaves it
+    /// @param segments the sealed and durable segments, in offset order
+    /// @param logEndOffset the end of the log, exclusive
+    /// @param epochs the leader epoch history of the recovered batches
+    /// @param scannedBytes the number of bytes that were read and verified
+    /// @param findings the differences from the state that a clean shutdown leaves
     public record Result(
             List<LogSegment> segments,
             long logStartOffset,
@@ -100,10 +103,10 @@ public final class LogRecovery {
         this.request = request;
     }
 
-    /// Recovers. Waits for the disk.
+    /// Recovers the log in `files`. Blocks on disk I/O.
     ///
-    /// @throws LogException.CorruptLogException if durable bytes are damaged and the mode is not
-    ///   [RecoveryMode#DROP_UNVERIFIED]; nothing was changed
+    /// @throws LogException.CorruptLogException if durable data is corrupt and the mode is not
+    ///   [RecoveryMode#DROP_UNVERIFIED]; no records are discarded in that case
     public static Result recover(PartitionFiles files, Request request) {
         return new LogRecovery(files, request).run();
     }
@@ -129,7 +132,7 @@ public final class LogRecovery {
             }
             return new Result(segments, logStartOffset, end, epochs, scannedBytes, findings);
         } catch (RuntimeException | Error e) {
-            // It is tried again; what is left open would make the next try fail for want of files.
+            // Close the files, or the retry could run out of file descriptors.
             segments.forEach(segment -> segment.retire(Optional.empty()));
             throw e;
         }
@@ -155,8 +158,8 @@ public final class LogRecovery {
                 expired.add(base);
                 continue;
             }
-            // A gap below the recovery point, above an end that no sidecar proves, may be what the
-            // leader's own log looked like.
+            // A gap below the recovery point is accepted if no sidecar records the end of the
+            // previous segment, because the leader's log may have had the same gap.
             var gap = base > expected && (isEndVerified || base > request.recoveryPoint());
             var facts =
                     new ScanFacts(
@@ -170,10 +173,10 @@ public final class LogRecovery {
                 throw LogException.CorruptLogException.missingSegment(
                         files.directory(), expected, base);
             }
-            // A clean close leaves a small head as its last flush did.
+            // A clean shutdown does not seal a small active segment, so this is not a finding.
             var isFlushedActive =
-                    rule == Rule.WHOLE_HEAD && scan.end().offset() <= request.recoveryPoint();
-            if (rule != Rule.WHOLE_ENDED && !isFlushedActive) {
+                    rule == Rule.INTACT_ACTIVE && scan.end().offset() <= request.recoveryPoint();
+            if (rule != Rule.INTACT_SEALED && !isFlushedActive) {
                 addFinding(
                         base,
                         rule.name(),
@@ -183,28 +186,38 @@ public final class LogRecovery {
                                         + " to "
                                         + (base - 1)
                                         + " are missing before this segment"
-                                : scan.end()
-                                        + " of "
+                                : "the valid batches end at "
+                                        + scan.end()
+                                        + " in a file of "
                                         + scan.fileBytes()
                                         + " bytes; "
                                         + scan.detail());
             }
             scan.repairedHeaders()
-                    .forEach(it -> addFinding(base, "HEADER_MENDED", "at " + it.position()));
+                    .forEach(
+                            it ->
+                                    addFinding(
+                                            base,
+                                            "HEADER_REPAIRED",
+                                            "repaired the batch header at position "
+                                                    + it.position()));
             var action =
-                    rule.action() == Action.REFUSE
+                    rule.action() == Action.FAIL
                             ? discardOrThrow(base, rule, scan, gap)
                             : rule.action();
             decisions.add(new SegmentDecision(base, scan, rule, action));
             if (scan.wasRead()) {
                 epochs = withStoredTail(scan.epochs(), scan.end().offset());
             }
-            if (action == Action.CUT || action == Action.DROP) {
+            if (action == Action.TRUNCATE || action == Action.DROP) {
                 segmentsToDrop.addAll(bases.subList(i + 1, bases.size()));
                 segmentsToDrop.forEach(
                         droppedBase ->
                                 addFinding(
-                                        droppedBase, "ABOVE_A_CUT", "goes with what lies below"));
+                                        droppedBase,
+                                        "ABOVE_TRUNCATION",
+                                        "deleted because an earlier segment was truncated or"
+                                                + " deleted"));
                 return;
             }
             expected = scan.end().offset();
@@ -235,27 +248,30 @@ public final class LogRecovery {
             throw new LogException.CorruptLogException(
                     files.log(base),
                     scan.end().position(),
-                    "what had been durable up to offset " + request.recoveryPoint(),
+                    "intact batches up to the recovery point " + request.recoveryPoint(),
                     rule + ": " + scan.detail());
         }
-        return gap || rule == Rule.FOREIGN_SIDECAR || scan.isEmpty() ? Action.DROP : Action.CUT;
+        return gap || rule == Rule.FOREIGN_SIDECAR || scan.isEmpty()
+                ? Action.DROP
+                : Action.TRUNCATE;
     }
 
-    /// A replica that may be the only copy keeps what follows the damage, for a salvage. The
-    /// exception is a readable tail above the recovery point: after a failed flush, a sealed
-    /// sidecar does not prove that its batches reached the disk.
+    /// Returns whether the mode allows corrupt data to be discarded. A replica that may be the only
+    /// copy keeps the data after the corruption, so that it can be salvaged. The exception is a
+    /// readable tail above the recovery point: after a failed flush, a sealed sidecar does not
+    /// prove that its batches reached the disk.
     private boolean mayDiscard(Rule rule, SegmentRecoveryScanner.Result scan) {
         return switch (request.mode()) {
             case KEEP_ALL -> false;
             case KEEP_VALID_PREFIX ->
-                    rule == Rule.DURABLE_BYTES_DAMAGED
+                    rule == Rule.DURABLE_BYTES_CORRUPT
                             && scan.end().offset() >= request.recoveryPoint()
                             && !scan.hasUnreadableTail();
             case DROP_UNVERIFIED -> true;
         };
     }
 
-    /// The end may not fall below what had been durable.
+    /// Checks that the log does not end below the recovery point.
     private void checkRecoveryPointReached(long end) {
         if (end >= request.recoveryPoint()) {
             return;
@@ -267,7 +283,11 @@ public final class LogRecovery {
                     "batches up to offset " + request.recoveryPoint(),
                     "batches up to offset " + end);
         }
-        findings.add(new Finding("", "DURABLE_TAIL_MISSING", "ends at " + end));
+        findings.add(
+                new Finding(
+                        "",
+                        "DURABLE_TAIL_MISSING",
+                        "the log ends at offset " + end + ", below its recovery point"));
     }
 
     private LeaderEpochHistory withStoredTail(LeaderEpochHistory read, long end) {
@@ -289,8 +309,8 @@ public final class LogRecovery {
             return;
         }
         isUnmodified = false;
-        // What made a sidecar an orphan may be a renaming that is not durable yet. Were only the
-        // sidecar's removal to survive, its batches would be back without the cut in it.
+        // The rename that orphaned a sidecar may not be durable yet. If only the sidecar's deletion
+        // survived a crash, the segment would reappear without its recorded truncation.
         files.syncEntries(false);
         for (var path : leftovers) {
             findings.add(new Finding(path.getFileName().toString(), "LEFTOVER_REMOVED", ""));
@@ -329,11 +349,15 @@ public final class LogRecovery {
         var isAbove = scan.end().offset() > request.recoveryPoint();
         BatchHeaderRepair.writeBack(disk, files.log(segment.baseOffset()), scan.repairedHeaders());
         if (isAbove && request.mode() == RecoveryMode.KEEP_VALID_PREFIX) {
-            addFinding(segment.baseOffset(), "UNPROVEN_COPIED", "to " + scan.end());
+            addFinding(
+                    segment.baseOffset(),
+                    "UNPROVEN_COPIED",
+                    "copied the batches above the recovery point to a new file, up to "
+                            + scan.end());
             return new TailRewriter(files, request).rewrite(segment.baseOffset(), scan);
         }
-        // The last one too when it ends below: a cut that was under way may have lowered the point
-        // before it made its own record durable.
+        // Flush the last segment even if it ends below the recovery point. An interrupted
+        // truncation may have lowered that point before its own sidecar record was durable.
         var isLast = segment.baseOffset() == decisions.getLast().baseOffset();
         var isDurable = !isLast && !isAbove;
         var path = files.log(segment.baseOffset());
@@ -364,19 +388,21 @@ public final class LogRecovery {
         }
     }
 
-    /// A head as its last flush left it. No cut of it was under way: that lowers the recovery point
-    /// first, so either batches would lie above the point, or the sidecar would have an end.
+    /// Returns whether this is an active segment exactly as its last flush left it. No truncation
+    /// can have been in progress: a truncation lowers the recovery point first, so either batches
+    /// would lie above that point or the sidecar would record an end.
     private boolean isDurableActive(SegmentDecision segment) {
         var scan = segment.scan();
         return request.mode() == RecoveryMode.KEEP_ALL
-                && segment.rule() == Rule.WHOLE_HEAD
+                && segment.rule() == Rule.INTACT_ACTIVE
                 && scan.usableSidecar()
                         .filter(SidecarContent::isIntact)
                         .filter(content -> content.entries().equals(scan.index().view().stored()))
                         .isPresent();
     }
 
-    /// Nothing is written: where it ends, the sidecar says with the log's next flush.
+    /// Opens the segment without writing anything. The log's next flush records its end in the
+    /// sidecar.
     private LogSegment openDurableActive(Path path, SegmentDecision segment) {
         var scan = segment.scan();
         var sidecar =
@@ -401,12 +427,14 @@ public final class LogRecovery {
         sidecar.flush();
     }
 
-    /// @param isSynced whether a flush makes durable what the present one holds
+    /// Returns the segment's existing sidecar if it can be reused, or writes a new one.
+    ///
+    /// @param isSynced whether the existing sidecar is durable or can be made durable by a flush
     private SegmentSidecar sidecarOf(SegmentDecision segment, boolean isSynced) {
         var scan = segment.scan();
         var path = files.sidecar(segment.baseOffset());
-        // One that names a later end is of a segment whose tail has a file of its own by now: were
-        // that one cut away, the old tail would be back.
+        // A sidecar with a later end belongs to a segment whose tail has been copied to its own
+        // file. If it were reused and that file were truncated, the old tail would reappear.
         var usable =
                 scan.usableSidecar()
                         .filter(SidecarContent::isIntact)
@@ -415,7 +443,8 @@ public final class LogRecovery {
             return SegmentSidecar.of(disk, path, usable.get());
         }
         var entries = scan.index().view().stored();
-        // A new life: what an older sidecar of this name says is about bytes that may be gone.
+        // Use a new identity, because an older sidecar of this name may describe bytes that no
+        // longer exist.
         return SegmentSidecar.replace(
                 disk, path, files.identity(segment.baseOffset()), entries, scan.end());
     }

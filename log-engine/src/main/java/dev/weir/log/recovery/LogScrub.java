@@ -20,18 +20,19 @@ import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
-/// Compares what a log has on its disk with what was written, and mends what differs with copies
-/// from elsewhere.
+/// Scrubs a partition's log: verifies the stored batches against their checksums and repairs
+/// corrupt ranges with copies from other replicas.
 ///
-/// What is mended gets the very bytes that it had: the index proves them, offsets and epochs
-/// included. So it is written where it lies, beside everything else that happens to the log, and a
-/// crash half-way leaves damage that the next look finds.
+/// A repair restores exactly the original bytes, including offsets and epochs, as the checksums in
+/// the segment index confirm. It can therefore overwrite the range in place, concurrently with
+/// other operations on the log. A crash during a repair leaves corruption that the next scan finds.
 ///
-/// **Threading:** [#isCorrupt] by any thread; looks by one at a time, which waits for the disk and
-/// for the copies.
+/// [#isCorrupt] is thread-safe. Only one scan may run at a time; it blocks on disk I/O and on reads
+/// from other replicas.
 public final class LogScrub {
 
-    /// Read and compared at a time. Where that differs, the places in it are looked at singly.
+    /// The number of bytes verified at a time. After a mismatch, each index interval in that range
+    /// is verified separately.
     private static final int LOOK_BYTES = 256 << 10;
 
     private final PartitionFiles files;
@@ -42,41 +43,41 @@ public final class LogScrub {
         this.segments = segments;
     }
 
-    /// Where good copies are. May wait.
+    /// Reads intact copies of batches from other replicas. May block.
     @FunctionalInterface
     public interface RepairReader {
 
-        /// There are none.
+        /// A reader for a log without other replicas, which never returns a copy.
         RepairReader NONE = (_, _) -> Optional.empty();
 
-        /// Reads whole batches.
+        /// Reads complete batches.
         ///
-        /// @param offset of the first one
-        /// @param maxBytes most bytes, except for the first batch
-        /// @return empty if nobody has them now
+        /// @param offset an offset in the first batch
+        /// @param maxBytes the maximum number of bytes, except for the first batch
+        /// @return empty if no replica can currently provide them
         Optional<ByteBuffer> read(long offset, int maxBytes);
     }
 
-    /// How a look is made.
+    /// The options of a scan.
     ///
-    /// @param repairReader mend what is damaged
-    /// @param throttle told of bytes that were read, and may wait
-    /// @param startOffset first offset that may be read: nobody gives out what lies below
-    /// @param nowMs wall time
+    /// @param repairReader the source of copies for repairs
+    /// @param throttle receives the number of bytes read, and may block to limit the rate
+    /// @param startOffset the first readable offset; no replica serves records below it
+    /// @param nowMs the wall-clock time
     public record Options(
             RepairReader repairReader, IntConsumer throttle, long startOffset, long nowMs) {}
 
-    /// What a look found.
+    /// The result of scanning a segment.
     ///
-    /// @param scannedBytes that were read
-    /// @param corruptRanges places that were not as written
-    /// @param repairedRanges those of them that are again
+    /// @param scannedBytes the number of bytes read
+    /// @param corruptRanges the number of corrupt ranges found
+    /// @param repairedRanges the number of those ranges that were repaired
     public record ScanResult(long scannedBytes, int corruptRanges, int repairedRanges) {
 
         static final ScanResult EMPTY = new ScanResult(0, 0, 0);
     }
 
-    /// Whether some of the log is known to be damaged.
+    /// Returns whether any segment is known to be corrupt.
     public boolean isCorrupt() {
         for (var segment : segments.get().all()) {
             if (segment.isCorrupt()) {
@@ -86,7 +87,7 @@ public final class LogScrub {
         return false;
     }
 
-    /// Base offset of the first damaged segment.
+    /// Returns the base offset of the first segment that is known to be corrupt, if any.
     public OptionalLong firstCorruptSegment() {
         return segments.get().all().stream()
                 .filter(LogSegment::isCorrupt)
@@ -94,8 +95,9 @@ public final class LogScrub {
                 .findFirst();
     }
 
-    /// Base offsets of the segments in which something lies still, lowest first: also of a head
-    /// that has been left alone for a while, and may be for years.
+    /// Returns the base offsets of the segments that can be scrubbed, ascending. These are the
+    /// sealed segments, and the active segment if it has settled data (see [LogSegment#settle]),
+    /// because it may not roll for years.
     public List<Long> settledSegments() {
         return segments.get().all().stream()
                 .filter(LogSegment::hasSettledData)
@@ -103,10 +105,10 @@ public final class LogScrub {
                 .toList();
     }
 
-    /// Looks at one segment; nothing is found where there is none any more.
+    /// Verifies one segment and repairs it where possible. Returns an empty result if the segment
+    /// no longer exists.
     ///
-    /// @param baseOffset of the segment
-    /// @throws LogException a disk failed, or has no room
+    /// @throws LogException if the disk has failed or is full
     public ScanResult scan(long baseOffset, Options options) {
         var found =
                 segments.get().all().stream().filter(s -> s.baseOffset() == baseOffset).findFirst();
@@ -121,6 +123,7 @@ public final class LogScrub {
         }
     }
 
+    /// One scan of one segment.
     private final class Look {
 
         private final LogSegment segment;
@@ -171,15 +174,18 @@ public final class LogScrub {
             return part.isIntactFrom(options.startOffset(), buffer.flip());
         }
 
+        /// Verifies each index interval of a corrupt range and repairs those that do not match.
+        ///
         /// @return the position up to which the segment has been examined
         private int mendWithin(SegmentRange damaged) {
             var at = damaged.from().position();
             while (at < damaged.to().position()) {
                 var one = next(at, 1).orElse(null);
                 if (one == null) {
-                    return damaged.to().position(); // It was cut meanwhile.
+                    return damaged.to().position(); // The segment was truncated concurrently.
                 }
-                // What lies below the start nobody reads, and nobody gives out.
+                // Skip data below the log start offset, which is never read and which no replica
+                // serves.
                 if (one.to().offset() > options.startOffset() && !isAsWritten(one)) {
                     at = repairFrom(one);
                 } else {
@@ -189,10 +195,10 @@ public final class LogScrub {
             return at;
         }
 
-        /// Repairs a corrupt part, which is in the buffer, together with the following parts that
-        /// share an unreadable page with it: such a page has to be written at once.
+        /// Repairs a corrupt range, which is in the buffer, together with the following ranges that
+        /// share an unreadable page with it, because such a page has to be written at once.
         ///
-        /// @return the end position of the last of these parts
+        /// @return the end position of the last of these ranges
         private int repairFrom(SegmentRange first) {
             var copies = new ArrayList<ByteBuffer>();
             var isComplete = true;
@@ -239,8 +245,8 @@ public final class LogScrub {
                     || from > segment.file().sizeBytes()) {
                 return false;
             }
-            // One buffer: a gathering write uses the channel position, which belongs to the
-            // appends.
+            // Use a single buffer, because a gathering write uses the channel position, which
+            // appends depend on.
             var bytes = ByteBuffer.allocate(before + range.sizeBytes() + after).position(before);
             copies.forEach(bytes::put);
             segment.file().write(from - before, bytes.clear());
@@ -265,7 +271,7 @@ public final class LogScrub {
             var copy = ByteBuffer.allocate(part.sizeBytes());
             var offset = takeUnread(part.from().offset(), copy);
             while (copy.hasRemaining()) {
-                // A batch can contain the start offset, and replicas refuse offsets below it.
+                // A batch can contain the start offset, and replicas reject offsets below it.
                 long readOffset = Math.max(offset, options.startOffset());
                 var read = options.repairReader().read(readOffset, copy.remaining()).orElse(null);
                 var next = read == null ? offset : take(read, offset, copy);
@@ -277,7 +283,8 @@ public final class LogScrub {
             return Optional.of(copy.flip());
         }
 
-        /// Takes what lies here of what nobody else gives out.
+        /// Copies the local batches below the log start offset, which no replica serves, and
+        /// returns the offset after them.
         private long takeUnread(long offset, ByteBuffer copy) {
             var next = offset;
             for (var at = 0;
@@ -292,7 +299,8 @@ public final class LogScrub {
             return next;
         }
 
-        /// @return where to read on; `offset` if nothing fits
+        /// Appends the valid batches of `read` that fit to `copy`. Returns the next offset to read,
+        /// which is `offset` if none was appended.
         private long take(ByteBuffer read, long offset, ByteBuffer copy) {
             var next = offset;
             for (var at = read.position(); at < read.limit(); ) {
@@ -310,8 +318,8 @@ public final class LogScrub {
         }
     }
 
-    /// Keeps damaged bytes in files of their own before they are mended, so that an operator can
-    /// see what the disk did to them.
+    /// Saves corrupt bytes in separate `.damaged` files before they are overwritten, so that an
+    /// operator can examine the corruption.
     private static final class DamagedBytes {
 
         private static final String SUFFIX = ".damaged";
@@ -347,7 +355,7 @@ public final class LogScrub {
             } catch (LogException.DiskFullException
                     | LogException.ResourcesExhaustedException
                     | LogException.MissingFileException e) {
-                // To mend is worth more than to know.
+                // The repair matters more than saving the corrupt bytes.
             }
         }
 
@@ -356,7 +364,7 @@ public final class LogScrub {
             try {
                 return Long.parseLong(parts.get(parts.size() - 2));
             } catch (NumberFormatException | IndexOutOfBoundsException e) {
-                return Long.MAX_VALUE; // Somebody else's.
+                return Long.MAX_VALUE; // Not written by this class, so never delete it.
             }
         }
     }

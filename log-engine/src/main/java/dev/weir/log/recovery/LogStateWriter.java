@@ -8,15 +8,17 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
-/// Writes a log's small files: epoch history, producer snapshots, log start.
+/// Writes the metadata files of a partition's log: the leader epoch history, producer snapshots and
+/// the log start offset.
 ///
-/// A flush that was begun before a truncation or reset must not bring the older state back, so each
-/// write names its generation and older ones are dropped.
+/// A flush that began before a truncation or reset must not restore the older state. Each write
+/// therefore carries the log's generation, which those operations increment, and writes of an older
+/// generation are dropped.
 ///
-/// **Threading:** any thread: flushes and the log's writer.
+/// Thread-safe: called by flush threads and by the log's writer.
 public final class LogStateWriter {
 
-    /// Newest snapshots that are kept. Older ones would only save work at a deep truncation.
+    /// The number of recent snapshots to keep. Older ones would only speed up a deep truncation.
     private static final int RETAINED_SNAPSHOTS = 3;
 
     private final PartitionFiles files;
@@ -25,8 +27,8 @@ public final class LogStateWriter {
     private long generation;
     private LeaderEpochHistory writtenEpochs;
 
-    /// @param writtenEpochs epochs as the file has them
-    /// @param logStartOffset where the log begins now
+    /// @param writtenEpochs the history that is currently on disk
+    /// @param logStartOffset supplies the current log start offset
     public LogStateWriter(
             PartitionFiles files, LeaderEpochHistory writtenEpochs, LongSupplier logStartOffset) {
         this.files = files;
@@ -34,7 +36,7 @@ public final class LogStateWriter {
         this.logStartOffset = logStartOffset;
     }
 
-    /// Producer states at an offset, encoded on the log's turn.
+    /// The encoded producer state at an offset, captured by the log's writer.
     public static final class ProducerSnapshot {
 
         private final long offset;
@@ -50,7 +52,7 @@ public final class LogStateWriter {
         }
     }
 
-    /// Drops all writes of older generations from here on.
+    /// Starts a new generation. Later writes of older generations are dropped.
     public void beginGeneration(long newGeneration) {
         lock.lock();
         try {
@@ -60,10 +62,10 @@ public final class LogStateWriter {
         }
     }
 
-    /// Writes the log start down, and before it what is known of producers there. Durable on
+    /// Writes the producer snapshot at the new log start offset, and then that offset. Durable on
     /// return.
     ///
-    /// @return `false` if the generation is over: nothing was written
+    /// @return `false`, without writing anything, if the generation has ended
     public boolean writeLogStart(long expectedGeneration, ProducerSnapshot start) {
         lock.lock();
         try {
@@ -78,7 +80,8 @@ public final class LogStateWriter {
         }
     }
 
-    /// Writes the epochs, if they changed. Durable once the partition's entries are synced.
+    /// Writes the epoch history if it has changed. Durable once the partition's directory is
+    /// synced.
     public void writeEpochs(long expectedGeneration, LeaderEpochHistory epochs) {
         lock.lock();
         try {
@@ -91,7 +94,7 @@ public final class LogStateWriter {
         }
     }
 
-    /// Writes the first epochs of a log, without waiting for the disk.
+    /// Writes the initial epoch history of a new log, without flushing it.
     public void writeFirstEpochs(long expectedGeneration, LeaderEpochHistory epochs) {
         lock.lock();
         try {
@@ -104,7 +107,8 @@ public final class LogStateWriter {
         }
     }
 
-    /// Writes what changed. Durable on return, unless the generation is over.
+    /// Writes the epoch history, if it has changed, and the snapshots, and deletes old snapshots.
+    /// The writes are durable on return. Does nothing if the generation has ended.
     public void write(
             long expectedGeneration, LeaderEpochHistory epochs, List<ProducerSnapshot> snapshots) {
         lock.lock();

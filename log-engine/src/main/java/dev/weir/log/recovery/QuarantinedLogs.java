@@ -17,13 +17,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
-/// Damaged logs that others have taken the place of, kept for a person: as directories
+/// Manages the corrupt partition logs of a data directory that were moved aside so that their
+/// replicas could be rebuilt. They are kept for salvage and inspection, in directories named
 /// `<partition>.<milliseconds since the Unix epoch>.damaged`.
 ///
-/// **Bound:** [#RETENTION_MS], and the oldest go first while the disk has less than
-/// [#MIN_FREE_BYTES] free.
+/// A quarantined log is deleted after [#RETENTION_MS], or earlier, oldest first, while the disk has
+/// less than [#MIN_FREE_BYTES] free. A [PendingLog] is kept for as long as it is needed.
 ///
-/// **Threading:** one thread at a time.
+/// Not thread-safe.
 public final class QuarantinedLogs {
 
     public static final long RETENTION_MS = 7L * 24 * 60 * 60 * 1_000;
@@ -35,17 +36,17 @@ public final class QuarantinedLogs {
     private final Disk disk;
     private final Path path;
 
-    /// @param path of the data directory
+    /// @param path the data directory
     public QuarantinedLogs(Disk disk, Path path) {
         this.disk = disk;
         this.path = path;
     }
 
-    /// Takes a partition's directory away, and marks it as pending until [#markRefilled]. Durable
-    /// on return.
+    /// Moves a partition's directory into quarantine, and marks it as pending until
+    /// [#markRefilled]. Durable on return.
     ///
     /// @param endOffset an offset that the log is known to have reached
-    /// @return where it is now
+    /// @return the new path of the directory
     public Path add(TopicIdPartition partition, long nowMs, long endOffset) {
         var directory = path.resolve(partition.directoryName());
         var quarantined =
@@ -66,7 +67,7 @@ public final class QuarantinedLogs {
     /// @param endOffset an offset that the log is known to have reached
     public record PendingLog(TopicIdPartition partition, Path directory, long endOffset) {}
 
-    /// Lists the pending logs. Waits for the disk.
+    /// Lists the pending logs. Blocks on disk I/O.
     public List<PendingLog> pending() {
         return disk.list(path).stream().flatMap(entry -> pending(entry).stream()).toList();
     }
@@ -95,9 +96,9 @@ public final class QuarantinedLogs {
         return new CheckpointFile(disk, directory, "refill-pending", "RFIL", 1);
     }
 
-    /// Removes those whose time is over, or for which there is no room.
+    /// Deletes the quarantined logs that have expired, and further ones while disk space is low.
     ///
-    /// @param isNeeded whether the pending logs of a partition have to stay in any case
+    /// @param isNeeded whether the pending logs of a partition must be kept regardless
     public void deleteExpired(long nowMs, Predicate<TopicIdPartition> isNeeded) {
         record Entry(Path directory, long quarantinedAtMs) {}
         var all = new ArrayList<Entry>();
@@ -114,8 +115,7 @@ public final class QuarantinedLogs {
             if (isExpired || disk.usableBytes(path) < MIN_FREE_BYTES) {
                 disk.list(log.directory()).forEach(disk::delete);
                 disk.delete(log.directory());
-                LOG.atInfo().log(
-                        "A damaged log that was set aside is removed: {}", log.directory());
+                LOG.atInfo().log("Deleted the quarantined corrupt log {}", log.directory());
             }
         }
     }

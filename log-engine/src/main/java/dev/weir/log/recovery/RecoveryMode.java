@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-/// What to do about damage to bytes that had been durable.
+/// Determines how log recovery treats corrupt data and data above the recovery point, depending on
+/// whether the data directory had an I/O error in an earlier run.
 public enum RecoveryMode {
 
-    /// Refuse to open; nothing is changed. The default.
+    /// The default. Recovery fails without discarding anything if data that was durable is corrupt.
     KEEP_ALL,
 
-    /// After a failure of the directory, where this copy counts: refuse damage below the recovery
-    /// point as [#KEEP_ALL] does. Above it, keep every valid batch up to the first bad one; those
-    /// may be in memory only, and are copied.
+    /// For a directory that had an I/O error, if this replica's records may be needed. Corruption
+    /// below the recovery point fails recovery, as with [#KEEP_ALL]. Above it, all batches before
+    /// the first invalid one are kept. They may exist only in the page cache, so they are copied to
+    /// a new file.
     KEEP_VALID_PREFIX,
 
-    /// After a failure of the directory, where other replicas hold the rest: drop everything above
-    /// the recovery point, and of what lies below keep what is valid.
+    /// For a directory that had an I/O error, if other replicas have the records. Discards
+    /// everything above the recovery point, and everything after the first corruption that recovery
+    /// cannot skip.
     DROP_UNVERIFIED
 }

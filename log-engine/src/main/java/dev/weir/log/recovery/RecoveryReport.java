@@ -4,13 +4,14 @@ package dev.weir.log.recovery;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What opening a log found and did.
+/// A summary of the recovery of a partition's log: the resulting offsets, and what was truncated,
+/// repaired or deleted.
 ///
-/// @param logStartOffset first offset kept
-/// @param logEndOffset exclusive end of what was kept; all of it is durable
-/// @param recoveryPoint offset below which the log had been proved durable before
-/// @param scannedBytes bytes that were read and checked
-/// @param findings one for each segment or leftover that was not as a clean close leaves it
+/// @param logStartOffset the first offset of the recovered log
+/// @param logEndOffset the end of the recovered log, exclusive; all records below it are durable
+/// @param recoveryPoint the offset below which the log was known to be durable before recovery
+/// @param scannedBytes the number of bytes that were read and verified
+/// @param findings the differences from the state that a clean shutdown leaves
 public record RecoveryReport(
         long logStartOffset,
         long logEndOffset,
@@ -18,19 +19,20 @@ public record RecoveryReport(
         long scannedBytes,
         List<Finding> findings) {
 
-    /// One thing found.
+    /// One irregularity that recovery found, and how it was handled.
     ///
-    /// @param file name of the file, without its directory
-    /// @param rule the row of the decision table, for example `CUT_TORN_TAIL`
-    /// @param detail offsets and sizes, for people
+    /// @param file the name of the file without its directory, or empty for the log as a whole
+    /// @param rule a code, usually a [SegmentRecoveryPolicy.Rule] such as `TRUNCATE_TORN_TAIL`
+    /// @param detail a description for log messages, with offsets and sizes
     public record Finding(String file, String rule, String detail) {}
 
-    /// Takes a copy.
+    /// Copies the list.
     public RecoveryReport {
         findings = List.copyOf(findings);
     }
 
-    /// The same, of a log that was then cut because nothing above was proved.
+    /// Returns the report after the log was truncated to `endOffset` because the records above it
+    /// were not known to be durable.
     public RecoveryReport truncatedTo(long endOffset) {
         if (endOffset >= logEndOffset) {
             return this;
@@ -38,7 +40,13 @@ public record RecoveryReport(
         var all = new ArrayList<>(findings);
         all.add(
                 new Finding(
-                        "", "UNPROVEN_DROPPED", "offsets " + endOffset + " to " + logEndOffset));
+                        "",
+                        "UNPROVEN_DROPPED",
+                        "discarded offsets "
+                                + endOffset
+                                + " to "
+                                + (logEndOffset - 1)
+                                + ", which may not have reached the disk"));
         return new RecoveryReport(logStartOffset, endOffset, recoveryPoint, scannedBytes, all);
     }
 }

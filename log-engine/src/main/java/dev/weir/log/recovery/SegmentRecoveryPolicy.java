@@ -3,106 +3,131 @@ package dev.weir.log.recovery;
 
 import java.util.Arrays;
 
-/// The decision table of recovery: from what a scan found in one segment to what becomes of it.
+/// The decision table of log recovery. Given the results of scanning a segment, it decides whether
+/// to keep, truncate or delete the segment, or to fail recovery.
 ///
-/// Segments are judged lowest first. The first [Action#CUT] or [Action#DROP] makes every higher
-/// segment go as well: it can only hold what came later and was never proved durable.
+/// Segments are evaluated in offset order. The first [Action#TRUNCATE] or [Action#DROP] also
+/// deletes all later segments, which can contain only newer records that were never known to be
+/// durable.
 ///
-/// Two things decide. Was the place durable, that is below the recovery point? Then a crash cannot
-/// have done this; the disk or a person did, and nothing is given up without an operator's word.
-/// The same holds above it for what no crash can do. Does the sidecar prove the end? Then a missing
-/// tail is seen even where the rest looks whole.
+/// Two facts matter most. The first is whether a defect lies below the recovery point. A crash
+/// cannot cause that, so the disk or a person did, and recovery fails instead of discarding data.
+/// The same applies above the recovery point to defects that a crash cannot cause. The second is
+/// whether the segment's sidecar (its index file) records an end, which reveals a missing tail even
+/// if the remaining batches are valid.
 ///
-/// Pure: facts in, row out.
+/// Stateless and free of side effects.
 public final class SegmentRecoveryPolicy {
 
     private SegmentRecoveryPolicy() {}
 
-    /// How the segment follows the one below it.
+    /// Indicates whether offsets are missing between a segment and the previous one.
     public enum Gap {
-        /// It begins where the one below ends, or it is the first, or the gap is explained.
+        /// The segment is the first, starts where the previous one ends, or follows a legitimate
+        /// gap.
         NONE,
-        /// Offsets between the end of the one below and this base are missing.
+        /// Offsets between the end of the previous segment and this base offset are missing.
         UNEXPLAINED
     }
 
-    /// What the sidecar is worth.
+    /// The state of a segment's sidecar file.
     public enum SidecarState {
-        /// Of this segment, without an end: it was the head.
+        /// The sidecar belongs to this segment and records no end, so the segment was active.
         OPEN,
-        /// Of this segment, with an end: it was sealed or cut.
+        /// The sidecar belongs to this segment and records an end, so the segment was sealed or
+        /// truncated.
         ENDED,
-        /// There is none.
+        /// The sidecar does not exist.
         MISSING,
-        /// Its header is damaged.
+        /// The sidecar's header is corrupt.
         UNREADABLE,
-        /// Of an earlier segment of this name: it contradicts batches that were never durable.
+        /// The sidecar belongs to an earlier segment with the same name: it contradicts batches
+        /// that were never durable.
         STALE,
-        /// Of another partition or data directory, and with it, likely, the batches.
+        /// The sidecar, and probably the batches too, belong to another partition or data
+        /// directory.
         FOREIGN
     }
 
-    /// What the batches are, below the next segment's base.
+    /// The state of a segment's batches below the next segment's base offset.
     public enum ContentState {
-        /// Valid up to the proved end, or, without one, up to space that was never written.
-        WHOLE,
-        /// Valid, but they end before the place that the sidecar or the recovery point proves.
+        /// The batches are valid up to the recorded end or, if there is none, up to unwritten
+        /// space.
+        INTACT,
+        /// The batches are valid, but end before the sidecar's end or the recovery point.
         ENDS_EARLY,
-        /// Behind the valid ones lies something that is no batch.
+        /// The valid batches are followed by bytes that are not a batch, as after a torn write.
         TORN,
-        /// A batch whose CRC is wrong.
+        /// A batch has a wrong CRC.
         BAD_CRC,
-        /// A batch whose base offset is below the offset expected there.
-        OFFSET_FALLS,
-        /// A valid batch whose epoch does not fit the ones around it. Only a disk that changes
-        /// bytes does this, and nobody can say to which: see [LeaderEpochInference].
+        /// A batch has a base offset below the end of the previous batch.
+        OFFSET_DECREASED,
+        /// A valid batch has a leader epoch that is inconsistent with its neighbors. Only disk
+        /// corruption causes this, and the original epoch cannot be determined; see
+        /// [LeaderEpochInference].
         EPOCH_UNCERTAIN,
-        /// Valid batches, but not those that the sidecar's chain names: a write was lost or went to
-        /// another place.
+        /// The batches are valid but do not match the sidecar's chained checksum: a write was lost
+        /// or misdirected.
         NOT_AS_WRITTEN
     }
 
-    /// Facts about one segment.
+    /// The results of scanning one segment.
     ///
-    /// @param gap to the segment below
-    /// @param sidecar what it is worth
-    /// @param content what the batches are
-    /// @param durable whether the first thing wrong lies below the recovery point
-    /// @param empty whether no batch before the end of the valid ones
+    /// @param gap whether offsets are missing before the segment
+    /// @param sidecar the state of its sidecar
+    /// @param content the state of its batches
+    /// @param durable whether the first defect lies in data that was durable
+    /// @param empty whether the segment has no valid batches before its end or first defect
     public record ScanFacts(
             Gap gap, SidecarState sidecar, ContentState content, boolean durable, boolean empty) {}
 
-    /// What becomes of a segment.
+    /// The action that recovery takes for a segment.
     public enum Action {
-        /// Keep it as it is.
+        /// Keep the segment unchanged.
         KEEP,
-        /// Keep its batches, write its end (and where needed all) into its sidecar.
+        /// Keep the batches and record their end in the sidecar, rebuilding it if necessary.
         SEAL,
-        /// Keep the valid batches, write the cut into its sidecar. All higher segments go.
-        CUT,
-        /// Rename it away, and all higher ones.
+        /// Truncate the segment after its valid batches, and delete all later segments.
+        TRUNCATE,
+        /// Delete the segment and all later segments.
         DROP,
-        /// Do not open the log. With an operator's order, as [#CUT] (or [#DROP] if empty).
-        REFUSE
+        /// Fail recovery. If the [RecoveryMode] allows data to be discarded, [#TRUNCATE] or [#DROP]
+        /// applies instead.
+        FAIL
     }
 
-    /// The rows. Exactly one matches any facts.
+    /// The rows of the decision table. Exactly one matches any [ScanFacts].
     public enum Rule {
-        FOREIGN_SIDECAR(Action.REFUSE),
-        DURABLE_SEGMENT_MISSING(Action.REFUSE),
+        /// The segment belongs to another partition or data directory.
+        FOREIGN_SIDECAR(Action.FAIL),
+        /// Offsets that were durable are missing before this segment.
+        DURABLE_SEGMENT_MISSING(Action.FAIL),
+        /// The previous segment lost an unflushed tail, which leaves a gap before this one.
         LOST_TAIL_BELOW(Action.DROP),
-        WHOLE_ENDED(Action.KEEP),
-        WHOLE_HEAD(Action.SEAL),
-        WHOLE_SIDECAR_REBUILT(Action.SEAL),
+        /// A sealed or truncated segment is intact.
+        INTACT_SEALED(Action.KEEP),
+        /// The segment that was active is intact.
+        INTACT_ACTIVE(Action.SEAL),
+        /// The batches are intact, but the sidecar is missing, corrupt or stale.
+        INTACT_SIDECAR_REBUILT(Action.SEAL),
+        /// The segment is empty.
         NEVER_WRITTEN(Action.DROP),
-        DURABLE_BYTES_DAMAGED(Action.REFUSE),
-        EPOCH_UNCERTAIN(Action.REFUSE),
+        /// Data that was durable is corrupt or missing.
+        DURABLE_BYTES_CORRUPT(Action.FAIL),
+        /// A leader epoch above the recovery point is corrupt and cannot be repaired.
+        EPOCH_UNCERTAIN(Action.FAIL),
+        /// The first batch is invalid and was never durable.
         NOTHING_VALID(Action.DROP),
-        CUT_LOST_TAIL(Action.CUT),
-        CUT_TORN_TAIL(Action.CUT),
-        CUT_BAD_CRC(Action.CUT),
-        CUT_OFFSET_FALLS(Action.CUT),
-        CUT_NOT_AS_WRITTEN(Action.CUT);
+        /// Unflushed batches at the end of the segment are missing.
+        TRUNCATE_LOST_TAIL(Action.TRUNCATE),
+        /// An unflushed batch was only partially written.
+        TRUNCATE_TORN_TAIL(Action.TRUNCATE),
+        /// An unflushed batch has a wrong CRC.
+        TRUNCATE_BAD_CRC(Action.TRUNCATE),
+        /// An unflushed batch has a base offset below the end of the previous batch.
+        TRUNCATE_OFFSET_DECREASED(Action.TRUNCATE),
+        /// Unflushed batches do not match the sidecar's chained checksum.
+        TRUNCATE_CHECKSUM_MISMATCH(Action.TRUNCATE);
 
         private final Action action;
 
@@ -110,42 +135,42 @@ public final class SegmentRecoveryPolicy {
             this.action = action;
         }
 
-        /// What becomes of the segment.
+        /// Returns the action for a segment that matches this rule.
         public Action action() {
             return action;
         }
 
-        /// Whether this row is about these facts.
+        /// Returns whether this rule applies to the facts.
         boolean matches(ScanFacts facts) {
             var foreign = facts.sidecar() == SidecarState.FOREIGN;
             if (this == FOREIGN_SIDECAR || foreign) {
                 return this == FOREIGN_SIDECAR && foreign;
             }
             var gap = facts.gap() == Gap.UNEXPLAINED;
-            var intact = facts.content() == ContentState.WHOLE;
+            var intact = facts.content() == ContentState.INTACT;
             var uncertain = facts.content() == ContentState.EPOCH_UNCERTAIN;
             return switch (this) {
                 case FOREIGN_SIDECAR -> false;
                 case DURABLE_SEGMENT_MISSING -> gap && facts.durable();
                 case LOST_TAIL_BELOW -> gap && !facts.durable();
-                case WHOLE_ENDED -> !gap && intact && keeps(facts, SidecarState.ENDED);
-                case WHOLE_HEAD -> !gap && intact && keeps(facts, SidecarState.OPEN);
-                case WHOLE_SIDECAR_REBUILT ->
+                case INTACT_SEALED -> !gap && intact && keeps(facts, SidecarState.ENDED);
+                case INTACT_ACTIVE -> !gap && intact && keeps(facts, SidecarState.OPEN);
+                case INTACT_SIDECAR_REBUILT ->
                         !gap
                                 && intact
                                 && (keeps(facts, SidecarState.MISSING)
                                         || keeps(facts, SidecarState.UNREADABLE)
                                         || keeps(facts, SidecarState.STALE));
                 case NEVER_WRITTEN -> !gap && intact && facts.empty();
-                case DURABLE_BYTES_DAMAGED -> !gap && !intact && facts.durable();
+                case DURABLE_BYTES_CORRUPT -> !gap && !intact && facts.durable();
                 case EPOCH_UNCERTAIN -> !gap && uncertain && !facts.durable();
                 case NOTHING_VALID ->
                         !gap && !intact && !uncertain && !facts.durable() && facts.empty();
-                case CUT_LOST_TAIL -> truncates(facts, ContentState.ENDS_EARLY);
-                case CUT_TORN_TAIL -> truncates(facts, ContentState.TORN);
-                case CUT_BAD_CRC -> truncates(facts, ContentState.BAD_CRC);
-                case CUT_OFFSET_FALLS -> truncates(facts, ContentState.OFFSET_FALLS);
-                case CUT_NOT_AS_WRITTEN -> truncates(facts, ContentState.NOT_AS_WRITTEN);
+                case TRUNCATE_LOST_TAIL -> truncates(facts, ContentState.ENDS_EARLY);
+                case TRUNCATE_TORN_TAIL -> truncates(facts, ContentState.TORN);
+                case TRUNCATE_BAD_CRC -> truncates(facts, ContentState.BAD_CRC);
+                case TRUNCATE_OFFSET_DECREASED -> truncates(facts, ContentState.OFFSET_DECREASED);
+                case TRUNCATE_CHECKSUM_MISMATCH -> truncates(facts, ContentState.NOT_AS_WRITTEN);
             };
         }
 
@@ -161,11 +186,11 @@ public final class SegmentRecoveryPolicy {
         }
     }
 
-    /// The row for these facts.
+    /// Returns the rule that applies to the facts.
     public static Rule decide(ScanFacts facts) {
         return Arrays.stream(Rule.values())
                 .filter(rule -> rule.matches(facts))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("no row for " + facts));
+                .orElseThrow(() -> new IllegalStateException("no recovery rule matches " + facts));
     }
 }

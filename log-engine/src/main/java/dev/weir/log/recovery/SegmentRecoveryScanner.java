@@ -21,13 +21,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Reads one segment as a crash left it and states facts. Changes nothing.
+/// Scans one segment during log recovery to find where its valid batches end and why. Does not
+/// modify any file.
 ///
-/// Batches are read and checked from the last index entry below the recovery point on, and all of
-/// them where the sidecar cannot be used. A segment that is durable and ended is not read at all:
-/// finding rot in it is the scrub's and the readers' work.
+/// The scan starts at the last index entry at or below the recovery point, or at the beginning if
+/// the sidecar (the segment's index file) is unusable. A sealed segment below the recovery point is
+/// not read at all; the scrubber and readers detect corruption in it.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class SegmentRecoveryScanner {
 
     static final String ZEROS = "zeros";
@@ -44,24 +45,26 @@ final class SegmentRecoveryScanner {
     private LeaderEpochHistory epochs;
     private boolean sidecarConfirmed;
 
-    /// Whether a damaged batch lies behind the sidecar's last entry: if its checksum is what was
-    /// damaged, the sums over it are wrong.
+    /// Whether a corrupt batch was accepted since the last matching sidecar entry. If its CRC field
+    /// is the corrupt part, the chained checksum computed from it is wrong.
     private boolean isChecksumUncertain;
 
     private int nextEntry;
     private long expectedOffset;
     private long position;
 
-    /// What to scan.
+    /// The parameters of a scan.
     ///
-    /// @param log the batches
-    /// @param identity whose they have to be; its nonce means nothing
-    /// @param nextBaseOffset base of the segment above; `Long.MAX_VALUE` for none
-    /// @param recoveryPoint offset below which everything had been durable
-    /// @param epochs history of what lies below
-    /// @param storedEpochs history as its file has it; empty if that is lost
-    /// @param fullScan whether to read all of it
-    /// @param indexIntervalBytes between entries of a new index
+    /// @param log the segment's `.log` file
+    /// @param sidecar the segment's sidecar file
+    /// @param identity the expected identity; its nonce is ignored
+    /// @param nextBaseOffset the base offset of the next segment, or `Long.MAX_VALUE` if there is
+    ///   none
+    /// @param recoveryPoint the offset below which all records were durable
+    /// @param epochs the leader epoch history of the preceding segments
+    /// @param storedEpochs the history in the `leader-epochs` file; empty if that file is lost
+    /// @param fullScan whether to read the whole segment
+    /// @param indexIntervalBytes the number of bytes between the entries of a rebuilt index
     record Request(
             Path log,
             Path sidecar,
@@ -73,21 +76,21 @@ final class SegmentRecoveryScanner {
             boolean fullScan,
             int indexIntervalBytes) {}
 
-    /// What was found.
+    /// The result of a scan.
     ///
-    /// @param sidecar what it is worth
-    /// @param content what the batches are
-    /// @param durable whether the first thing wrong lies below what had been on stable storage
+    /// @param sidecar the state of the sidecar
+    /// @param content the state of the batches
+    /// @param durable whether the first defect lies in data that was durable
     /// @param hasUnreadableTail whether a page beyond the valid batches could not be read
-    /// @param end end of the valid batches
-    /// @param index over the valid batches
-    /// @param epochs history up to the end
-    /// @param scannedBytes read and checked
-    /// @param fileBytes size of the file
-    /// @param usableSidecar the sidecar's content, if it can be used
-    /// @param wasRead whether batches were read, so that `epochs` tells of them
-    /// @param repairedHeaders beginnings of valid batches that the disk has changed
-    /// @param detail for people
+    /// @param end the end of the valid batches
+    /// @param index the index of the valid batches
+    /// @param epochs the leader epoch history up to `end`
+    /// @param scannedBytes the number of bytes that were read and verified
+    /// @param fileBytes the size of the file
+    /// @param usableSidecar the sidecar's content, if it is usable
+    /// @param wasRead whether batches were read, so that `epochs` reflects them
+    /// @param repairedHeaders the corrected headers, which the caller must write back
+    /// @param detail a description for log and error messages
     record Result(
             SidecarState sidecar,
             ContentState content,
@@ -168,7 +171,7 @@ final class SegmentRecoveryScanner {
         if (end != null && isTrusted(end)) {
             sidecar.entries().forEach(index::restore);
             index.restoreEnd(end);
-            return result(ContentState.WHOLE, end.offset(), end.position(), NOT_READ);
+            return result(ContentState.INTACT, end.offset(), end.position(), NOT_READ);
         }
         skipTrustedEntries(sidecar);
         return walk(end);
@@ -190,8 +193,8 @@ final class SegmentRecoveryScanner {
                 && end.position() <= file.sizeBytes();
     }
 
-    /// Begins at the last entry at or below the recovery point, if the batch there is the one that
-    /// the entry names.
+    /// Skips to the last index entry at or below the recovery point, if the batch at its position
+    /// matches it.
     private void skipTrustedEntries(SidecarContent sidecar) {
         var below = epochs;
         epochs = below.truncateFromEnd(request.identity().baseOffset());
@@ -223,9 +226,9 @@ final class SegmentRecoveryScanner {
         }
     }
 
-    /// One batch.
+    /// Verifies the batch at the current position.
     ///
-    /// @return the result, if the valid batches end here
+    /// @return the result if the valid batches end here, or `null` to continue
     private @Nullable Result scanNextBatch(@Nullable Entry end) {
         if (end != null && position == end.position()) {
             return atSealedEnd(end);
@@ -241,8 +244,11 @@ final class SegmentRecoveryScanner {
             return atEndOfData(end, ZEROS);
         }
         if (end == null && expectedOffset == request.nextBaseOffset()) {
-            // The log went on in the next segment: what lies here was refused, on a full disk.
-            return result(ContentState.WHOLE, "what lies behind the end was never part of it");
+            // The log continues in the next segment, so these bytes are from an append that failed
+            // on a full disk.
+            return result(
+                    ContentState.INTACT,
+                    "ignored the remains of a failed append after the last batch");
         }
         var framed = headerRepair.repairFraming(position);
         if (framed.isPresent()) {
@@ -264,28 +270,34 @@ final class SegmentRecoveryScanner {
         var candidate = headerRepair.repairBaseOffset(position, stored, expectedOffset);
         if (candidate.nextOffset() > request.nextBaseOffset()) {
             if (expectedOffset < Math.min(request.recoveryPoint(), request.nextBaseOffset())) {
-                // Something had been durable here, and this cannot be it.
+                // A durable batch was stored here, and it cannot have extended into the next
+                // segment.
                 return result(ContentState.NOT_AS_WRITTEN, candidate.toString());
             }
-            return result(ContentState.WHOLE, "what lies above the next base is not part of it");
+            return result(
+                    ContentState.INTACT,
+                    "ignored the batches beyond the next segment's base offset");
         }
         if (candidate.baseOffset() < expectedOffset) {
-            return result(ContentState.OFFSET_FALLS, candidate.toString());
+            return result(ContentState.OFFSET_DECREASED, candidate.toString());
         }
         if (expectedOffset < request.recoveryPoint()
                 && candidate.nextOffset() > request.recoveryPoint()) {
-            // What had been durable ended with a batch. Offsets are in no checksum of a batch's.
+            // The recovery point is always a batch boundary, so the base offset, which the CRC does
+            // not cover, must be corrupt.
             return result(ContentState.NOT_AS_WRITTEN, candidate.toString());
         }
         var batch = headerRepair.repairEpoch(position, candidate, epochs);
         return batch.isPresent()
                 ? accept(batch.get(), end)
-                : result(ContentState.EPOCH_UNCERTAIN, "the epoch does not fit at " + position);
+                : result(
+                        ContentState.EPOCH_UNCERTAIN,
+                        "the batch at position " + position + " has an inconsistent leader epoch");
     }
 
-    /// A batch that was durable and is damaged in itself alone: it ends where the next one begins,
-    /// or where the durable ones end. It keeps its place. No reader gets it, and the others around
-    /// it are worth more than a log that stays closed.
+    /// Returns the header of a durable batch with a wrong CRC if its extent is certain, because it
+    /// ends at the next batch or at the recovery point. Otherwise returns `null`. Such a batch
+    /// stays in the log and is never served, so that the intact batches around it remain available.
     private @Nullable RecordBatch skippableCorruptBatch() {
         if (!(window.headerAt(position) instanceof BatchValidationResult.Valid)) {
             return null;
@@ -305,7 +317,7 @@ final class SegmentRecoveryScanner {
         return batch.nextOffset() == request.recoveryPoint() ? batch : null;
     }
 
-    /// The header of the batch at a position, as it was written if that is certain.
+    /// Returns the header at a position, repaired if necessary, or `null` if it cannot be repaired.
     private @Nullable RecordBatch headerAt(long at) {
         return window.headerAt(at) instanceof BatchValidationResult.Valid(var header)
                 ? header
@@ -326,7 +338,8 @@ final class SegmentRecoveryScanner {
         return null;
     }
 
-    /// Whether the sidecar's next entry, if it is due, says what the batches say.
+    /// Returns whether the batches match the sidecar's next entry, or that entry has not been
+    /// reached yet.
     private boolean matchesSidecar(Entry actual) {
         if (sidecar == null || nextEntry == sidecar.entries().size()) {
             return true;
@@ -343,7 +356,8 @@ final class SegmentRecoveryScanner {
         return true;
     }
 
-    /// Whether the batches end here as the sidecar says. Behind a damaged one it knows better.
+    /// Returns whether a computed entry matches the stored one. After a corrupt batch, the stored
+    /// checksum is adopted instead of compared.
     private boolean entriesMatch(Entry stored, Entry actual) {
         if (isChecksumUncertain
                 && stored.offset() == actual.offset()
@@ -352,8 +366,8 @@ final class SegmentRecoveryScanner {
             index.restoreEnd(stored);
             return true;
         }
-        // The timestamp is left out: the chain covers it, and an index that was built while a batch
-        // was corrupt can have a wrong one.
+        // The timestamp is not compared: the chained checksum covers it, and an index that was
+        // built while a batch was corrupt can have a wrong one.
         return stored.offset() == actual.offset()
                 && stored.position() == actual.position()
                 && stored.chain() == actual.chain();
@@ -362,13 +376,15 @@ final class SegmentRecoveryScanner {
     private Result atSealedEnd(Entry end) {
         var actual = index.end(end.offset(), Math.toIntExact(position));
         if (!entriesMatch(end, actual) || expectedOffset > end.offset()) {
-            return sidecarMismatch("the proved end is " + end);
+            return sidecarMismatch(
+                    "the batches do not match the end recorded in the sidecar: " + end);
         }
-        return result(ContentState.WHOLE, end.offset(), position, "");
+        return result(ContentState.INTACT, end.offset(), position, "");
     }
 
-    /// A sidecar that agreed once is of this segment, so the batches are wrong; one that never did
-    /// is of an earlier segment of this name.
+    /// Reports a mismatch with the sidecar. If an earlier entry matched or the data was durable,
+    /// the batches are corrupt. Otherwise the sidecar is left from an earlier segment with the same
+    /// name.
     private Result sidecarMismatch(String detail) {
         if (!sidecarConfirmed && expectedOffset >= request.recoveryPoint()) {
             sidecarState = SidecarState.STALE;
@@ -379,12 +395,12 @@ final class SegmentRecoveryScanner {
     private Result atEndOfData(@Nullable Entry end, String detail) {
         var last = request.nextBaseOffset() == Long.MAX_VALUE;
         var early = end != null || (last && expectedOffset < request.recoveryPoint());
-        return result(early ? ContentState.ENDS_EARLY : ContentState.WHOLE, detail);
+        return result(early ? ContentState.ENDS_EARLY : ContentState.INTACT, detail);
     }
 
-    /// Below it all had been on stable storage, whatever the recovery point says, which is written
-    /// less often. That the next segment begins there shows that the sidecar is of this life of the
-    /// segment; 0 if it does not.
+    /// Returns the end offset of a sealed segment, below which all data was durable even if the
+    /// recovery point, which is written less often, is lower. Returns 0 unless the next segment
+    /// starts at that offset, which shows that the sidecar is not stale.
     private long sealedEnd() {
         var end = sidecar == null || !sidecar.isSealed() ? null : sidecar.end();
         return end != null && end.offset() == request.nextBaseOffset() ? end.offset() : 0;

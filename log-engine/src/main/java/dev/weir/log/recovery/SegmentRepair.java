@@ -5,17 +5,18 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 
-/// Mends what the disk has changed in a segment that is in use, as an opening would.
+/// Repairs corrupt batch headers in a segment of an open log, in the same way as recovery does at
+/// startup.
 public final class SegmentRepair {
 
     private SegmentRepair() {}
 
-    /// Gives batches back what they began with, where that is certain. Reads the whole segment;
-    /// durable on return.
+    /// Restores the header fields whose original values are certain (see [BatchHeaderRepair]).
+    /// Reads the whole segment. Durable on return.
     ///
-    /// @param epochs of the log
-    /// @param durableEndOffset of the log
-    /// @return whether anything was changed
+    /// @param epochs the log's leader epoch history
+    /// @param durableEndOffset the log's durable end offset
+    /// @return whether any header was repaired
     public static boolean repair(
             PartitionFiles files,
             LogSegment segment,

@@ -17,16 +17,19 @@ import dev.weir.record.RecordBatch;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Makes durable what a segment holds above the recovery point, after an I/O error.
+/// Copies the batches above the recovery point into a new segment file, to make them durable after
+/// a failed flush in an earlier run.
 ///
-/// Pages that a flush could not write are clean to the system: they can be read, and another flush
-/// of them does nothing and succeeds. So the batches are copied into a new file, which is synced,
-/// gets a sidecar of its own, and then the name of a segment whose base is where the copy begins.
-/// That renaming is the switch. Before it, what was made is a leftover that recovery removes, or a
-/// sidecar that says of the old file what is so; after it, what the old file holds at and above
-/// that base is no part of the log.
+/// The kernel marks pages clean when it fails to write them. They can still be read, but flushing
+/// them again succeeds without writing anything. The batches are therefore copied to a temporary
+/// file, which is flushed, given a sidecar, and renamed to a segment that starts where the copy
+/// begins.
 ///
-/// **Threading:** one thread, before the log exists.
+/// The rename is the commit point. A crash before it leaves only files that recovery deletes, or a
+/// sidecar that also describes the old file correctly. After it, the old file's data at and above
+/// the new base offset is no longer part of the log.
+///
+/// Not thread-safe. Runs during recovery, before the log is opened.
 final class TailRewriter {
 
     private final PartitionFiles files;
@@ -39,11 +42,11 @@ final class TailRewriter {
         this.request = request;
     }
 
-    /// Copies. Durable on return.
+    /// Copies the tail of a segment. Durable on return.
     ///
-    /// @param scan of the segment; its end lies above the recovery point
-    /// @return what the segment is now, lowest first: what lies below, if anything, and the copy,
-    ///   if anything lies above
+    /// @param scan the scan of the segment, which must end above the recovery point
+    /// @return the segments that replace it, in offset order: the part below the recovery point and
+    ///   the copied tail, each only if it exists
     List<LogSegment> rewrite(long baseOffset, SegmentRecoveryScanner.Result scan) {
         var path = files.log(baseOffset);
         var old = disk.open(path);
@@ -52,7 +55,7 @@ final class TailRewriter {
         var prefixIndex = new SegmentIndex(baseOffset, request.indexIntervalBytes());
         var splitPoint = indexToRecoveryPoint(window, prefixIndex, scan);
         if (splitPoint.position() == end.position()) {
-            // No batch lies above, only the end itself.
+            // Only the end offset is above the recovery point; there are no batches to copy.
             return List.of(recoveredSegment(path, old, prefixIndex, end));
         }
         var copied = rewrite(window, splitPoint, end);
@@ -60,14 +63,15 @@ final class TailRewriter {
             old.close();
             return List.of(copied);
         }
-        // Only now: had the old file lost its tail first, a crash would have lost it for good.
+        // Record the old segment's new end only after the copy is durable. Otherwise a crash would
+        // lose the tail.
         return List.of(recoveredSegment(path, old, prefixIndex, splitPoint), copied);
     }
 
-    /// Fills the index of what lies below the recovery point.
+    /// Builds the index of the batches below the recovery point.
     ///
-    /// @return where the first batch begins that reaches above it. Its offset is where the batch
-    ///   before ends, so that no gap arises
+    /// @return the position of the first batch that extends beyond the recovery point, with the end
+    ///   offset of the previous batch, so that there is no gap between the segments
     private Entry indexToRecoveryPoint(
             BufferedBatchReader window,
             SegmentIndex prefixIndex,
@@ -76,7 +80,8 @@ final class TailRewriter {
         var point = request.recoveryPoint();
         var from = view.get(0);
         for (var i = 1; i + 1 < view.count() && view.get(i + 1).offset() <= point; i++) {
-            // One earlier than it could be: where the batch before an entry ends, it does not say.
+            // Start one entry earlier, because an entry does not record where the preceding batch
+            // ends.
             from = view.get(i);
             prefixIndex.restore(from);
         }
@@ -139,7 +144,7 @@ final class TailRewriter {
                     throw new LogException.CorruptLogException(
                             files.directory(),
                             position,
-                            "the batch that was just read",
+                            "the valid batch that the recovery scan found",
                             check + "");
         };
     }

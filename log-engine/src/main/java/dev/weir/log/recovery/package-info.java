@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What a restart makes of the files it finds: [dev.weir.log.recovery.SegmentRecoveryScanner]
-/// states facts, [dev.weir.log.recovery.SegmentRecoveryPolicy] decides by a table,
-/// [dev.weir.log.recovery.LogRecovery] does what was decided.
+/// Recovers a partition's log at startup, and detects and repairs corruption while it is open.
 ///
-/// Owns nothing after it returns. Reads through channels, never mappings. Must not see a running
-/// log.
+/// [dev.weir.log.recovery.SegmentRecoveryScanner] examines each segment,
+/// [dev.weir.log.recovery.SegmentRecoveryPolicy] chooses an action from a decision table, and
+/// [dev.weir.log.recovery.LogRecovery] applies it. [dev.weir.log.recovery.LogScrub] repairs corrupt
+/// ranges from other replicas, and [dev.weir.log.recovery.QuarantinedLogs] keeps logs that could
+/// not be recovered.
+///
+/// Recovery keeps no state after it returns, and reads through file channels, never through
+/// mappings. This package must not depend on `PartitionLog`.
 @NullMarked
 package dev.weir.log.recovery;
 

@@ -23,21 +23,22 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 
-/// Carries out a [SalvagePlan] on the node that it names.
+/// Builds a new log for a partition from the intact records of its replicas, following a
+/// [SalvagePlan]. Runs on the node that the plan names.
 ///
-/// Local segments that are whole are moved, not copied. Everything between them is written into a
-/// staging directory from the plan's pieces. Lost offsets become a gap like those that compaction
-/// leaves, which consumers and followers skip. Batches without records mark the end of a gap and
-/// the start of each leader epoch in it.
+/// Fully intact local segments are moved, not copied. The ranges between them are written into a
+/// staging directory. Lost offsets become a gap like those that compaction leaves, which consumers
+/// and followers skip. Empty batches mark the end of a gap and the start of each leader epoch in
+/// it.
 ///
-/// Not thread-safe. All methods wait for the disk.
+/// Not thread-safe. All methods block on disk I/O.
 public final class LogRebuilder {
 
     /// Reads from a directory of another node as [SalvageableLog#read] does. May block.
     @FunctionalInterface
     public interface RemoteReader {
 
-        /// Returns the first batches of the piece, or no bytes if it has none.
+        /// Returns the first batches of the range, or an empty buffer if it has none.
         ByteBuffer read(SalvagePlan.SourceRange sourceRange);
     }
 
@@ -69,12 +70,11 @@ public final class LogRebuilder {
         local.forEach(log -> this.local.put(log.summary().directory(), log));
     }
 
-    /// The staging directory.
     public Path stagingDirectory() {
         return staging.directory();
     }
 
-    /// The end offset of the rebuilt log.
+    /// Returns the end offset of the rebuilt log, exclusive.
     public long endOffset() {
         return plan.endOffset();
     }
@@ -148,7 +148,10 @@ public final class LogRebuilder {
                         || batch.nextOffset() > to
                         || batch.leaderEpoch() < epoch) {
                     throw new LogException.CorruptLogException(
-                            staging.directory(), at, "batches of " + rest, "one that does not fit");
+                            staging.directory(),
+                            at,
+                            "valid batches in offset order from " + rest,
+                            "a batch that is corrupt, out of order or outside that range");
                 }
                 markEpochsBelow(batch.baseOffset(), batch.leaderEpoch());
                 add(batch);
@@ -157,7 +160,8 @@ public final class LogRebuilder {
         }
     }
 
-    /// Fills the log up to an offset and ends the segment there: no segment ends in a gap.
+    /// Ends the current segment at `offset`. Adds an empty batch if necessary, because a segment
+    /// must not end in a gap.
     private void finishSegmentAt(long offset) {
         if (nextOffset < offset) {
             int lastEpoch =
@@ -168,7 +172,8 @@ public final class LogRebuilder {
         finishSegment();
     }
 
-    /// Followers derive the epoch history from the batches, so every epoch needs its first one.
+    /// Adds an empty batch for each epoch that starts in the gap below `offset`. Followers derive
+    /// the epoch history from the batches, so every epoch needs at least one.
     private void markEpochsBelow(long offset, int maxEpoch) {
         if (nextOffset == offset) {
             return;
@@ -215,11 +220,11 @@ public final class LogRebuilder {
         return RecordBatch.at(empty, 0);
     }
 
-    /// Makes the staged files the partition's log and moves the whole segments into it. Durable on
+    /// Makes the staged files the partition's log and moves the reused segments into it. Durable on
     /// return. After a crash, every batch is in the partition's directory or in a quarantined one.
     ///
     /// @param log the partition's files; their directory has just been quarantined
-    /// @param quarantined where that directory is now
+    /// @param quarantined the new path of that directory
     public void install(PartitionFiles log, Path quarantined) {
         var disk = log.context().disk();
         disk.rename(staging.directory(), log.directory());

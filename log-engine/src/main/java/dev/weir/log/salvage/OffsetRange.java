@@ -10,7 +10,8 @@ public record OffsetRange(long from, long to) {
     /// Rejects a range that is empty or negative.
     public OffsetRange {
         if (from < 0 || to <= from) {
-            throw new IllegalArgumentException("offsets " + from + " to " + to);
+            throw new IllegalArgumentException(
+                    "the offset range from " + from + " to " + to + " is empty or negative");
         }
     }
 }

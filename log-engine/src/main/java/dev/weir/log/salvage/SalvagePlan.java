@@ -10,14 +10,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Describes how one replica rebuilds a partition's log from the intact records of all replicas.
-/// The plan is computed from its inputs alone, so a preview and an execution agree.
+/// Describes how to rebuild a partition's log after data loss: which replica does it, and from
+/// which replica it reads each intact offset range. The plan is computed from its inputs alone, so
+/// a preview and an execution agree.
 ///
-/// @param nodeId the replica that rebuilds its log and then leads
+/// @param nodeId the replica that rebuilds its log and then becomes the leader
 /// @param startOffset the log start offset
 /// @param endOffset the offset that the next record gets
 /// @param epochs the leader epochs that the rebuilt log follows
-/// @param sourceRanges where each intact range is read from; ascending and disjoint
+/// @param sourceRanges the source of each intact range; ascending and disjoint
 public record SalvagePlan(
         int nodeId,
         long startOffset,
@@ -25,11 +26,11 @@ public record SalvagePlan(
         LeaderEpochHistory epochs,
         List<SourceRange> sourceRanges) {
 
-    /// Offsets that are skipped when the newest records are lost. The checkpoints trail the log by
-    /// about a second, so offsets above the known end may have been acknowledged.
+    /// The number of offsets that are skipped when the newest records are lost. The checkpoints
+    /// trail the log by about a second, so offsets above the known end may have been acknowledged.
     public static final long END_MARGIN = 100_000_000;
 
-    /// A directory of a replica.
+    /// The scan result of one log directory of a replica, as input to the plan.
     ///
     /// @param isComplete whether the replica is in the ISR or ELR, so that it had every committed
     ///   record
@@ -97,7 +98,7 @@ public record SalvagePlan(
         return new SalvagePlan(nodeId, start, end, epochs, List.copyOf(sourceRanges.values()));
     }
 
-    /// Returns the offset from which a log may hold other records than the reference (KIP-101).
+    /// Returns the offset at which a log may diverge from the reference history (KIP-101).
     private static long divergenceOffset(LeaderEpochHistory log, LeaderEpochHistory reference) {
         if (log.entries().isEmpty()) {
             return Long.MAX_VALUE;
@@ -113,7 +114,7 @@ public record SalvagePlan(
         return end;
     }
 
-    /// Returns the offsets between `from` and `to` that none of the ascending pieces covers.
+    /// Returns the offsets between `from` and `to` that none of the ascending source ranges covers.
     private static List<OffsetRange> gaps(
             Collection<SourceRange> sourceRanges, long from, long to) {
         var gaps = new ArrayList<OffsetRange>();
@@ -135,13 +136,14 @@ public record SalvagePlan(
         return ranges.stream().mapToLong(range -> range.to() - range.from()).sum();
     }
 
-    /// The offsets that are skipped as a precaution at the end of the log: 0 or [#END_MARGIN].
+    /// Returns the number of offsets that are skipped as a precaution at the end of the log: 0 or
+    /// [#END_MARGIN].
     public long skippedOffsets() {
         long intactEnd = sourceRanges.isEmpty() ? startOffset : sourceRanges.getLast().range().to();
         return endOffset > intactEnd ? END_MARGIN : 0;
     }
 
-    /// The offsets that are known to have been written and that no replica has any more.
+    /// Returns the offsets that are known to have been written but that no replica still has.
     public List<OffsetRange> lostRanges() {
         return gaps(sourceRanges, startOffset, endOffset - skippedOffsets());
     }

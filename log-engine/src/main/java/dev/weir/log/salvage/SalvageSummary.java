@@ -5,7 +5,8 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 
 import java.util.List;
 
-/// The remaining contents of one directory of a replica: its log, or a quarantined earlier log.
+/// Summarizes which offsets are still intact in a replica's log or in one of its quarantined logs.
+/// The summaries of all replicas are the input to a [SalvagePlan].
 ///
 /// @param directory the directory's name, without its path
 /// @param startOffset the recorded log start offset, or 0

@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The result of reading every segment in one directory of a replica, and access to the batches
-/// that are intact. Immutable and thread-safe; it holds no file open.
+/// Scans a partition log that may be corrupt or incomplete, and reads the batches that are still
+/// intact, so that they can be salvaged. Immutable and thread-safe; it holds no file open.
 public final class SalvageableLog {
 
     private final PartitionFiles files;
@@ -68,7 +68,7 @@ public final class SalvageableLog {
         return new SalvageableLog(files, List.copyOf(segments), summary);
     }
 
-    /// The result of the scan.
+    /// Returns the result of the scan.
     public SalvageSummary summary() {
         return summary;
     }
@@ -81,10 +81,10 @@ public final class SalvageableLog {
         return segments;
     }
 
-    /// Reads about 1 MiB of the intact batches that lie wholly within a range, lowest first. Waits
-    /// for the disk.
+    /// Reads up to about 1 MiB of the first intact batches that lie entirely within a range. Blocks
+    /// on disk I/O.
     ///
-    /// @return no bytes if there is no such batch
+    /// @return an empty buffer if there is no such batch
     /// @throws LogException if the files have changed since the scan
     public ByteBuffer read(OffsetRange range) {
         for (var segment : segments) {
@@ -117,8 +117,8 @@ public final class SalvageableLog {
                 throw new LogException.CorruptLogException(
                         path,
                         chunk.fromPosition() + at,
-                        "the batch that the scan found",
-                        "another");
+                        "the valid batch that the salvage scan found",
+                        "an invalid batch");
             }
             at += batch.sizeBytes();
             from = batch.baseOffset() < range.from() ? at : from;

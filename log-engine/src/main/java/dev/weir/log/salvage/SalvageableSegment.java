@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The batches of one segment file that pass their checks.
+/// The result of scanning one segment file for a salvage: the ranges of batches that are still
+/// intact.
 ///
 /// @param chunks consecutive intact batches, ascending, in units of about [#CHUNK_BYTES]
-/// @param isFullyIntact whether the segment is sealed and exactly what its sidecar describes
+/// @param isFullyIntact whether the segment is sealed and exactly matches its sidecar
 /// @param knownEndOffset the end of the segment according to its name, sidecar and batches; an
 ///   unreadable tail of unknown length counts as one offset
 /// @param epochs the leader epochs of the intact batches up to the end of this segment
@@ -76,7 +77,7 @@ record SalvageableSegment(
         private LeaderEpochHistory epochs;
         private long nextOffset;
 
-        /// Where the last intact batch ends.
+        /// The position at which the last intact batch ends.
         private long intactPosition;
 
         Scanner(
@@ -109,7 +110,7 @@ record SalvageableSegment(
                             && index.end(nextOffset, (int) intactPosition).equals(end);
             long knownEnd = Math.max(nextOffset, end == null ? 0 : end.offset());
             if (end == null && window.isUnreadableAfter(intactPosition)) {
-                // Recovery refuses this log because the page may hold records that were
+                // Recovery rejects this log because the page may hold records that were
                 // acknowledged after the checkpoint. Their offsets must not be reused.
                 knownEnd++;
             }
@@ -146,8 +147,8 @@ record SalvageableSegment(
             return true;
         }
 
-        /// The offset and the epoch are outside the batch's checksum. A jump in either is accepted
-        /// only if the next batch does not fall back.
+        /// Returns whether the next batch contradicts a jump in this batch's base offset or leader
+        /// epoch, which the CRC does not cover.
         private boolean isContradictedByNext(long position, RecordBatch header) {
             long endOffset = header.nextOffset();
             int epoch = header.leaderEpoch();

@@ -11,8 +11,8 @@ import dev.weir.record.RecordBatch;
 
 import java.nio.file.Path;
 
-/// Writes a sealed segment under a temporary name and then gives it its final name. Closing it
-/// before [#finish] discards it. Not thread-safe.
+/// Writes a complete segment for a salvage or restore, using a temporary file that [#finish]
+/// renames. Closing the writer before that discards the file. Not thread-safe.
 final class SealedSegmentWriter implements AutoCloseable {
 
     private final PartitionFiles files;
@@ -27,7 +27,8 @@ final class SealedSegmentWriter implements AutoCloseable {
         this.files = files;
         this.disk = files.context().disk();
         this.baseOffset = baseOffset;
-        // This suffix keeps the file out of the reserved space, and recovery deletes leftovers.
+        // Files with this suffix cannot use the reserved disk space, and recovery deletes
+        // leftovers.
         this.temporary =
                 files.directory()
                         .resolve("%016x%s".formatted(files.nonce(), SegmentFileNames.PREALLOCATED));
@@ -45,7 +46,7 @@ final class SealedSegmentWriter implements AutoCloseable {
         sizeBytes = Math.addExact(sizeBytes, batch.sizeBytes());
     }
 
-    /// The end of the batches added so far, with their chained checksum.
+    /// Returns the end of the batches added so far, with their chained checksum.
     SegmentIndex.Entry end(long endOffset) {
         return index.end(endOffset, sizeBytes);
     }

@@ -32,8 +32,8 @@ public final class SegmentRestorer {
                 throw new LogException.CorruptLogException(
                         segment.path(),
                         writer.sizeBytes(),
-                        "the batches that were written",
-                        "others");
+                        "batches that match the segment's index",
+                        "corrupt or missing batches");
             }
             writer.finish(segment.endOffset());
         }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Rebuilds a log whose files are missing or corrupt from what is still intact (ADR 26).
+/// Rebuilds a partition's log whose files are missing or corrupt from the records that are still
+/// intact (ADR 26).
+///
+/// [SalvageableLog] scans one replica's files and produces a [SalvageSummary]. [SalvagePlan]
+/// combines the summaries of all replicas, and [LogRebuilder] executes the plan. [SegmentRestorer]
+/// restores a deleted segment from its open file descriptor.
 @NullMarked
 package dev.weir.log.salvage;
 

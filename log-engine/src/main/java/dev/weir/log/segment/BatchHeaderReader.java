@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// Headers of the batches of a segment, by position, from memory or through the channel.
+/// Reads the batch header at a given position of a segment, from a memory mapping or through the
+/// file channel.
 ///
-/// **Threading:** one thread an instance.
+/// Not thread-safe.
 abstract class BatchHeaderReader implements AutoCloseable {
 
     private static final int WINDOW_BYTES = 64 << 10;
@@ -26,10 +27,10 @@ abstract class BatchHeaderReader implements AutoCloseable {
         this.path = path;
     }
 
-    /// The header of the batch at a position, checked for sanity: it and its batch end at or before
-    /// `end`. Valid until the next call.
+    /// Returns the validated header at `position`. The view is valid until the next call.
     ///
-    /// @throws LogException.CorruptLogException if there is no such batch
+    /// @throws LogException.CorruptLogException if the header is invalid or its batch extends
+    ///   beyond `end`
     final RecordBatch at(int position, int end) {
         var header = header(position, end);
         if (header != null && isValid(header, position, end)) {
@@ -53,8 +54,8 @@ abstract class BatchHeaderReader implements AutoCloseable {
         return new LogException.CorruptLogException(
                 path,
                 position,
-                "a batch that ends at or before " + end,
-                header == null ? "too few bytes" : header.toString());
+                "a batch that ends at or before position " + end,
+                header == null ? "an incomplete batch header" : header.toString());
     }
 
     private static boolean isValid(RecordBatch header, int position, int end) {
@@ -67,7 +68,7 @@ abstract class BatchHeaderReader implements AutoCloseable {
     @Override
     public abstract void close();
 
-    /// Headers in a mapping. The caller holds the region.
+    /// Returns a reader over a mapping. The caller must hold a reference to the region.
     static BatchHeaderReader mapped(Path path, MappedRegion region) {
         var view = region.view();
         return new BatchHeaderReader(path) {
@@ -83,7 +84,7 @@ abstract class BatchHeaderReader implements AutoCloseable {
         };
     }
 
-    /// Headers through the channel, a window at a time. The caller holds the segment.
+    /// Returns a buffered reader over the file. The caller must hold a reference to the segment.
     static BatchHeaderReader channel(Path path, DiskFile file, ReadBufferPool buffers) {
         return new ChannelReader(path, file, buffers);
     }

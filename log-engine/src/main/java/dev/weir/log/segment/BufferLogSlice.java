@@ -6,7 +6,8 @@ import dev.weir.log.LogSlice;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A slice over a buffer that somebody gets back at the end.
+/// A [LogSlice] over a byte buffer. When the last reference is released, a callback returns the
+/// buffer to its pool or releases its memory mapping.
 final class BufferLogSlice implements LogSlice {
 
     private final ByteBuffer bytes;
@@ -37,7 +38,7 @@ final class BufferLogSlice implements LogSlice {
     @Override
     public ByteBuffer buffer() {
         if (references.get() <= 0) {
-            throw new IllegalStateException("slice was released");
+            throw new IllegalStateException("the log slice has already been released");
         }
         return bytes.duplicate();
     }
@@ -66,7 +67,7 @@ final class BufferLogSlice implements LogSlice {
     public void retain() {
         if (references.getAndIncrement() <= 0) {
             references.decrementAndGet();
-            throw new IllegalStateException("slice was released");
+            throw new IllegalStateException("the log slice has already been released");
         }
     }
 
@@ -74,7 +75,8 @@ final class BufferLogSlice implements LogSlice {
     public void release() {
         var remaining = references.decrementAndGet();
         if (remaining < 0) {
-            throw new IllegalStateException("released more often than retained");
+            throw new IllegalStateException(
+                    "the log slice was released more often than it was retained");
         }
         if (remaining == 0) {
             onReleased.run();

@@ -10,14 +10,15 @@ import dev.weir.record.RecordBatchFormat;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/// Whole batches of a file, read one after the other through the channel, each checked by CRC.
+/// Reads complete batches from a segment file through a buffer, and verifies their CRCs.
 ///
-/// For recovery and for tools: slow disks and damaged bytes are expected, mappings are not used.
+/// Used for sequential scans by recovery, compaction and tools. It expects slow disks and corrupt
+/// data, and never uses memory mappings.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 public final class BufferedBatchReader {
 
-    /// Largest batch there may be. A length above it is damage.
+    /// The maximum size of a stored batch. A larger length indicates corruption.
     public static final int MAX_BATCH_BYTES = 64 << 20;
 
     private static final int WINDOW_BYTES = 1 << 20;
@@ -29,26 +30,26 @@ public final class BufferedBatchReader {
     private long bytesRead;
     private long lastUnreadablePage = -1;
 
-    /// @param sizeBytes where to stop, at most the file's size
+    /// @param sizeBytes the position at which reading stops, at most the file's size
     public BufferedBatchReader(DiskFile file, long sizeBytes) {
         this.file = file;
         this.sizeBytes = sizeBytes;
         this.window = ByteBuffer.allocateDirect((int) Math.min(WINDOW_BYTES, sizeBytes)).limit(0);
     }
 
-    /// Bytes read so far.
+    /// Returns the number of bytes read from the file so far.
     public long bytesRead() {
         return bytesRead;
     }
 
-    /// Whether a read has failed for a page that reaches beyond this position.
+    /// Returns whether a read has failed for a page that extends beyond this position.
     public boolean isUnreadableAfter(long position) {
         return lastUnreadablePage >= 0 && lastUnreadablePage + DiskFile.PAGE_BYTES > position;
     }
 
-    /// Checks the batch at a position: header, completeness, CRC.
+    /// Reads the batch at a position and checks its header, completeness and CRC.
     ///
-    /// @return `Valid` with a view that lives until the next call
+    /// @return if the batch is valid, `Valid` with a view that can be used until the next call
     public BatchValidationResult batchAt(long position) {
         var remaining = (int) Math.min(MAX_BATCH_BYTES, sizeBytes - position);
         var header = headerAt(position);
@@ -59,9 +60,9 @@ public final class BufferedBatchReader {
         return BatchValidator.checkStored(window, (int) (position - windowPosition), remaining);
     }
 
-    /// Checks the header alone of the batch at a position, and that the file holds all of it.
+    /// Checks only the header at a position, and that the batch ends within the file.
     ///
-    /// @return `Valid` with a view that lives until the next call
+    /// @return if the header is valid, `Valid` with a view that can be used until the next call
     public BatchValidationResult headerAt(long position) {
         var remaining = (int) Math.min(MAX_BATCH_BYTES, sizeBytes - position);
         load(position, Math.min(remaining, RecordBatchFormat.HEADER_BYTES));
@@ -69,11 +70,11 @@ public final class BufferedBatchReader {
                 window, (int) (position - windowPosition), remaining);
     }
 
-    /// The header, as it was written, of a batch whose checksum does not fit its bytes. Where the
-    /// two differ in one bit only, the disk has changed the checksum itself: a bit that changes
-    /// anywhere else in the batch makes more of a difference.
+    /// Returns a copy of the header of a batch that fails its CRC check. If the stored and the
+    /// computed CRC differ in only one bit, the CRC field itself is corrupt, because a flipped bit
+    /// elsewhere would change more bits. The copy then has the computed CRC.
     ///
-    /// @param position of a batch whose header is valid
+    /// @param position the position of a batch whose header is valid
     public RecordBatch corruptBatchHeaderAt(long position) {
         load(position, RecordBatchFormat.HEADER_BYTES);
         load(position, RecordBatch.peek(window, (int) (position - windowPosition)).sizeBytes());
@@ -88,9 +89,9 @@ public final class BufferedBatchReader {
         return RecordBatch.peek(header, 0);
     }
 
-    /// Bytes of the file on the heap, which later calls leave alone.
+    /// Returns a heap copy of a range of the file, which later calls do not modify.
     ///
-    /// @return empty if the file ends before
+    /// @return empty if the range extends beyond the end of the file
     public Optional<ByteBuffer> copy(long position, int count) {
         if (position + count > sizeBytes) {
             return Optional.empty();
@@ -101,7 +102,8 @@ public final class BufferedBatchReader {
                         .put(0, window, (int) (position - windowPosition), count));
     }
 
-    /// Whether all bytes from a position to the end are zero: space that was never written.
+    /// Returns whether all bytes from a position to the end are zero, which indicates unwritten
+    /// space.
     public boolean isZeroFrom(long position) {
         for (var at = position; at < sizeBytes; ) {
             var count = (int) Math.min(WINDOW_BYTES, sizeBytes - at);
@@ -130,7 +132,7 @@ public final class BufferedBatchReader {
         return sizeBytes;
     }
 
-    /// Makes the window hold these bytes.
+    /// Ensures that the window contains the given range.
     private void load(long position, int count) {
         if (position >= windowPosition && position + count <= windowPosition + window.limit()) {
             return;

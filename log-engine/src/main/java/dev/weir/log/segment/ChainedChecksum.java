@@ -6,11 +6,13 @@ import dev.weir.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// The running CRC over a segment's batches: after each batch, CRC-32C over the value before it and
-/// that batch's CRC, base offset and leader epoch. Two segments that agree on it at a position hold
-/// the same batches below it, the fields outside the batch CRC included.
+/// Computes a running checksum over the batches of a segment. Unlike the CRC of each batch, it also
+/// detects corrupt offsets and leader epochs, and lost or misplaced batches.
 ///
-/// **Threading:** one thread.
+/// Each step is a CRC-32C of the previous value and the batch's CRC, base offset and leader epoch.
+/// Two segments with the same value at a position have the same batches below it.
+///
+/// Not thread-safe.
 public final class ChainedChecksum {
 
     private static final int LINK_BYTES = 3 * Integer.BYTES + Long.BYTES;
@@ -18,10 +20,9 @@ public final class ChainedChecksum {
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer link = ByteBuffer.allocate(LINK_BYTES);
 
-    /// The value after one more batch.
+    /// Returns the checksum after `batch`.
     ///
-    /// @param previous value after the batches before; 0 for none
-    /// @return value after this batch too
+    /// @param previous the checksum of the preceding batches, or 0 if there are none
     public int next(int previous, RecordBatch batch) {
         link.clear();
         link.putInt(previous).putInt(batch.crc()).putLong(batch.baseOffset());

@@ -11,10 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Makes a sealed segment's sums anew from a part on. They are wrong there if the checksum of a
-/// damaged batch was damaged as well when recovery made the index; a whole copy of the batch tells.
+/// Recomputes the chained checksums in a sealed segment's index, using an intact copy of a corrupt
+/// range.
 ///
-/// **Threading:** one thread; waits for the disk.
+/// The checksums are wrong if recovery built the index while the CRC field of a batch in that range
+/// was corrupt.
+///
+/// Not thread-safe. Blocks on disk I/O.
 final class ChecksumRebuilder {
 
     private final LogSegment segment;
@@ -25,11 +28,11 @@ final class ChecksumRebuilder {
         this.old = old;
     }
 
-    /// The index with other sums.
+    /// Returns the index with corrected checksums from `part` onward.
     ///
-    /// @param part between two entries that follow each other
-    /// @param copy its batches
-    /// @return empty if there is more damage behind it, which is to be mended first
+    /// @param part the range between two consecutive index entries
+    /// @param copy the intact batches of that range
+    /// @return empty if a later range is also corrupt and must be repaired first
     Optional<IndexSnapshot> rebuildFrom(SegmentRange part, ByteBuffer copy) {
         var entries = old.entries();
         var rebuilt = new ArrayList<Entry>();

@@ -15,14 +15,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// One file of batches in offset order, from its base offset on: a head that is appended to, or
-/// sealed for good.
+/// One segment of a partition's log: a file of record batches in offset order, with its index. A
+/// segment is either active and accepts appends, or permanently sealed.
 ///
-/// **Invariant:** no byte position is written twice in its life. A sealed segment is never written
-/// again; only space that was never written is trimmed from it.
+/// Appends never write a file position twice. The only changes to a sealed segment's file are the
+/// trimming of unwritten space and repairs that restore the original bytes.
 ///
-/// **Threading:** one writer, the log's. Readers use what is volatile and hold a reference while
-/// they use the file.
+/// The log's writer is the only writer. Readers use the volatile fields and hold a reference
+/// ([#tryRetain]) while they use the file.
 public final class LogSegment {
 
     private final SegmentContext context;
@@ -44,27 +44,28 @@ public final class LogSegment {
     private volatile boolean deleteOnClose;
     private volatile Path currentPath;
 
-    // How often somebody found damage, and how many of these are mended.
+    // The number of times corruption was reported, and the value of that count at the last complete
+    // repair.
     private final AtomicInteger corruptionCount = new AtomicInteger();
     private volatile int repairedCount;
 
-    /// Held while it gets another end or other sums, and while its files get other names.
+    /// Held while the segment is truncated, its checksums are rebuilt, or its files are renamed.
     private final ReentrantLock endLock = new ReentrantLock();
 
-    // What a sealed one consists of; never null once it is sealed.
+    // The final index; never null once the segment is sealed.
     private volatile @Nullable IndexSnapshot sealedIndex;
 
-    // Of a head: what the last flush made durable, and what of that is no longer new.
+    // For an active segment: the index at the last flush, and at the last call of settle().
     private volatile @Nullable IndexSnapshot durableIndex;
     private volatile @Nullable IndexSnapshot settledIndex;
 
-    /// What was written, as the index knows it.
+    /// An immutable index of the batches up to some position.
     ///
-    /// @param entries the beginning and all others
-    /// @param end of the batches
+    /// @param entries the index entries, starting with the one for position 0
+    /// @param end the end of the batches
     record IndexSnapshot(SegmentIndex.View entries, SegmentIndex.Entry end) {}
 
-    // The writer's own.
+    // Used only by the log's writer.
     private @Nullable SegmentPreallocator preallocator;
     private long writtenBytes;
     private int flushedBytes;
@@ -93,15 +94,16 @@ public final class LogSegment {
 
     /// The two open files of a segment.
     ///
-    /// @param path of the batches
-    /// @param file the batches
-    /// @param sidecar the rest
+    /// @param path the path of the `.log` file
+    /// @param file the `.log` file, which contains the batches
+    /// @param sidecar the file that contains the segment's identity, index and end
     public record SegmentFiles(Path path, DiskFile file, SegmentSidecar sidecar) {}
 
-    /// A new, empty head. Nothing of it is durable: neither bytes nor directory entries.
+    /// Creates an empty active segment. Neither its files nor their directory entries are durable
+    /// yet.
     ///
-    /// @param preallocatedBytes zeros that the file holds already and that the space budget counts
-    /// @param options how it grows
+    /// @param preallocatedBytes the zero-filled space that the file already has, which is already
+    ///   charged to the [PreallocationBudget]
     public static LogSegment createActive(
             SegmentContext context,
             SegmentFiles files,
@@ -128,13 +130,13 @@ public final class LogSegment {
         return segment;
     }
 
-    /// How a head grows.
+    /// The settings of an active segment.
     ///
-    /// @param segmentBytes where it rolls
-    /// @param indexIntervalBytes between index entries
-    /// @param initialStepBytes next step of prepared space
-    /// @param maxStepBytes largest step
-    /// @param syncPreallocation whether prepared space is flushed
+    /// @param segmentBytes the size at which the segment rolls, which limits preallocation
+    /// @param indexIntervalBytes the number of bytes between index entries
+    /// @param initialStepBytes the size of the first preallocation step
+    /// @param maxStepBytes the size of the largest preallocation step
+    /// @param syncPreallocation whether preallocated space is flushed
     public record ActiveOptions(
             int segmentBytes,
             int indexIntervalBytes,
@@ -142,9 +144,9 @@ public final class LogSegment {
             int maxStepBytes,
             boolean syncPreallocation) {}
 
-    /// A segment that recovery accepted: sealed, flushed, its entries durable.
+    /// Creates a sealed segment from files that are already durable, after recovery or compaction.
     ///
-    /// @param end the end that recovery established
+    /// @param end the end of the valid batches
     public static LogSegment recovered(
             SegmentContext context,
             SegmentFiles files,
@@ -162,8 +164,8 @@ public final class LogSegment {
         return segment;
     }
 
-    /// The same of a head that a process left behind: no more is appended to it, and its sidecar
-    /// does not say so yet.
+    /// Like [#recovered], for a segment that was active in the previous run. It accepts no appends,
+    /// and the next flush records its end in the sidecar.
     public static LogSegment recoveredActive(
             SegmentContext context,
             SegmentFiles files,
@@ -174,110 +176,111 @@ public final class LogSegment {
         return segment;
     }
 
-    /// First offset it may hold.
+    /// Returns the lowest offset that the segment can contain.
     public long baseOffset() {
         return identity.baseOffset();
     }
 
-    /// Whose it is.
     public SegmentIdentity identity() {
         return identity;
     }
 
-    /// Name of the file of batches when it was made.
+    /// Returns the original path of the `.log` file, even after it was renamed for deletion.
     public Path path() {
         return path;
     }
 
-    /// The file of batches; only while a reference is held.
+    /// Returns the `.log` file, which may be used only while a reference is held.
     public DiskFile file() {
         return file;
     }
 
-    /// Its sidecar; only while a reference is held.
+    /// Returns the sidecar, which may be used only while a reference is held.
     public SegmentSidecar sidecar() {
         return sidecar;
     }
 
-    /// Its index.
     public SegmentIndex index() {
         return index;
     }
 
-    /// What of it was not written just now: the system may have let go of its pages, and what is
-    /// read may come from the disk. All of a sealed one; `null` for none of a head.
+    /// Returns the index of the settled data (see [#settle]), which is all data of a sealed
+    /// segment. Returns `null` if an active segment has none.
     @Nullable IndexSnapshot settledIndex() {
         return sealed ? sealedIndex : settledIndex;
     }
 
-    /// Whether any of it was not written just now. *Any thread.*
+    /// Returns whether the segment is sealed or has settled data (see [#settle]). Thread-safe.
     public boolean hasSettledData() {
         return settledIndex() != null;
     }
 
-    /// What is durable now is no longer new. *Any thread.*
+    /// Marks the data that is currently durable as settled. Settled data may have been evicted from
+    /// the page cache and read back from disk, so reads and the scrubber verify it. Thread-safe.
     public void settle() {
         settledIndex = durableIndex;
     }
 
-    /// Length of its batches in bytes.
+    /// Returns the total size of the batches in bytes, excluding preallocated space.
     public int sizeBytes() {
         return sizeBytes;
     }
 
-    /// Exclusive end of its offsets.
+    /// Returns the end offset of the segment, exclusive.
     public long endOffset() {
         return endOffset;
     }
 
-    /// Largest timestamp of its batches; -1 for none.
+    /// Returns the maximum timestamp of the batches, or -1 if there is none.
     public long maxTimestampMs() {
         return maxTimestampMs;
     }
 
-    /// Whether it takes no more appends.
+    /// Returns whether the segment no longer accepts appends.
     public boolean isSealed() {
         return sealed;
     }
 
-    /// Somebody found bytes that are not what was written. *Any thread.*
+    /// Records that corruption was found in this segment. Thread-safe.
     public void markCorrupt() {
         corruptionCount.incrementAndGet();
     }
 
-    /// How often damage was found. *Any thread.*
+    /// Returns how often corruption has been reported. Thread-safe.
     public int corruptionCount() {
         return corruptionCount.get();
     }
 
-    /// Everything is whole again that had been found by then. *Any thread.*
+    /// Records that a scan found no unrepaired corruption. Corruption reported after the scan began
+    /// remains marked. Thread-safe.
     ///
-    /// @param observedCount from [#corruptionCount], before the look that says so
+    /// @param observedCount the value of [#corruptionCount] before the scan
     public void markRepaired(int observedCount) {
         repairedCount = observedCount;
     }
 
-    /// Whether some of its bytes are known not to be what was written. *Any thread.*
+    /// Returns whether the segment has known, unrepaired corruption. Thread-safe.
     public boolean isCorrupt() {
         return corruptionCount.get() != repairedCount;
     }
 
-    /// When its first append came, in wall time.
+    /// Returns the wall-clock time of the first append, or 0 for a recovered or compacted segment.
     public long createdMs() {
         return createdMs;
     }
 
-    /// Writes batches behind the end with one gathering write, and publishes them.
+    /// Appends batches with one gathering write, and publishes them to readers.
     ///
-    /// When it throws, nothing is published, and what the file holds behind the end is undefined:
-    /// the segment must be sealed.
+    /// If this throws, nothing is published and the file's content after the end is undefined. The
+    /// caller must then seal the segment.
     ///
-    /// @param batches whole batches, stamped, one or more a buffer; positions and limits stay
-    /// @param bytes of all of them
-    /// @param newEndOffset the segment's end with them
+    /// @param batches buffers of one or more complete batches with assigned offsets; their
+    ///   positions and limits are not changed
+    /// @param bytes the total size of the batches
+    /// @param newEndOffset the end offset of the segment after the append
     public void append(ByteBuffer[] batches, int bytes, long newEndOffset) {
         if (sealed) {
-            throw new IllegalStateException("append to sealed segment " + path);
+            throw new IllegalStateException("cannot append to the sealed segment " + path);
         }
         var position = sizeBytes;
         var newSize = Math.addExact(position, bytes);
@@ -302,9 +305,10 @@ public final class LogSegment {
         current.afterWrite(bytes, newSize);
     }
 
-    /// Takes no more appends. Space that was never written is trimmed in the background.
+    /// Seals the segment, so that it accepts no more appends. Unused preallocated space is trimmed
+    /// in the background.
     ///
-    /// @param end exclusive end of its offsets: where the next segment begins
+    /// @param end the exclusive end offset, at which the next segment starts
     public void seal(long end) {
         if (sealed) {
             return;
@@ -317,10 +321,10 @@ public final class LogSegment {
         runInBackground(mapping::refreshAndTrim);
     }
 
-    /// Keeps only the batches below a cut, for good, and seals. Durable on return, but for the
-    /// batches themselves.
+    /// Truncates and seals the segment by recording a new end in its sidecar. The new end is
+    /// durable on return, but the remaining batches are not flushed.
     ///
-    /// @param end where the first dropped batch begins, from [SegmentReader#findTruncationPoint]
+    /// @param end the start of the first batch to remove, from [SegmentReader#findTruncationPoint]
     public void truncateTo(SegmentIndex.Entry end) {
         if (!sealed) {
             sealedIndex = new IndexSnapshot(index.view(), index.end(endOffset, sizeBytes));
@@ -345,12 +349,13 @@ public final class LogSegment {
         runInBackground(mapping::refreshAndTrim);
     }
 
-    /// Makes the sums of its index anew, because a checksum was damaged when they were made.
-    /// Durable on return. Waits for the disk. *Any thread.*
+    /// Recomputes the index's checksums, which are wrong if it was built from a batch with a
+    /// corrupt CRC field. Durable on return. Thread-safe; blocks on disk I/O.
     ///
-    /// @param part in which the batch is, between two entries
-    /// @param copy of the part's batches, whole
-    /// @return `false` if it is a head, was cut meanwhile, or has more damage behind the part
+    /// @param part the range between the two index entries around that batch
+    /// @param copy the intact batches of that range
+    /// @return `false` if the segment is active, was truncated concurrently, or has more corruption
+    ///   after the range
     public boolean rebuildChecksums(SegmentRange part, ByteBuffer copy) {
         endLock.lock();
         try {
@@ -376,8 +381,8 @@ public final class LogSegment {
         }
     }
 
-    /// Runs what takes it out of the log and gives its files other names: meanwhile nobody replaces
-    /// one of them.
+    /// Runs an action that removes the segment from the log or renames its files, while preventing
+    /// a concurrent replacement of its sidecar.
     public void runExclusively(Runnable removal) {
         endLock.lock();
         try {
@@ -387,8 +392,8 @@ public final class LogSegment {
         }
     }
 
-    /// Whether another program has deleted, replaced or shortened the file of batches. Thread-safe;
-    /// waits for the disk. Returns `false` while the log itself changes the segment's files.
+    /// Returns whether another process has deleted, replaced or shortened the `.log` file. Returns
+    /// `false` while the log itself changes the segment's files. Thread-safe; blocks on disk I/O.
     public boolean isFileLost() {
         if (!endLock.tryLock()) {
             return false;
@@ -406,38 +411,42 @@ public final class LogSegment {
         }
     }
 
-    /// Whether space that is prepared from now on is flushed. Of a head.
+    /// Sets whether space that is preallocated from now on is flushed. The segment must be active.
     public void setSyncPreallocation(boolean synced) {
         preallocator().setSynced(synced);
     }
 
-    /// The size of the next step of prepared space.
+    /// Returns the size of the next preallocation step, or `defaultBytes` for a recovered segment.
     public int nextStepBytes(int defaultBytes) {
         var current = preallocator;
         return current == null ? defaultBytes : current.stepBytes();
     }
 
-    // Flushing: the writer captures, a flush thread works, the writer takes note.
+    // Flushing: the writer captures the state, a flush thread syncs it, and the writer applies the
+    // result.
 
-    /// Whether a flush has something to do here.
+    /// Returns whether the batches, the sidecar or the directory entries need a flush.
     public boolean isDirty() {
         return flushedBytes < sizeBytes || sidecarDirty || entryDirty;
     }
 
-    /// Whether all of its batches are, and its files' names: only its sidecar may have more to say.
+    /// Returns whether all batches and the directory entries are durable. The sidecar may still
+    /// need a flush.
     public boolean isDurable() {
         return flushedBytes == sizeBytes && !entryDirty;
     }
 
-    /// Bytes of batches not yet proved durable.
+    /// Returns the size in bytes of the batches that are not known to be durable.
     public int unflushedBytes() {
         return sizeBytes - flushedBytes;
     }
 
-    /// What a flush that begins now covers. Holds a reference: the file is not closed before.
+    /// Captures the state for a flush. The result holds a reference, which keeps the files open
+    /// until it is released.
     public SegmentFlush beginFlush() {
         if (!tryRetain()) {
-            throw new IllegalStateException("flush of a segment that is gone: " + path);
+            throw new IllegalStateException(
+                    "cannot flush a segment that has been released: " + path);
         }
         return new SegmentFlush(
                 this,
@@ -449,7 +458,8 @@ public final class LogSegment {
                 entryDirty);
     }
 
-    /// Takes note of a flush that succeeded, unless the log was cut since.
+    /// Applies a successful flush. Must not be called if the log was truncated after the flush
+    /// began.
     public void onFlushed(SegmentFlush part) {
         flushedBytes = Math.max(flushedBytes, part.end().position());
         durableIndex = new IndexSnapshot(part.entries(), part.end());
@@ -462,9 +472,10 @@ public final class LogSegment {
         }
     }
 
-    // References: the log's own one, and one for every reader, flush and background task.
+    // Reference counting: the log holds one reference, as does each reader, flush and background
+    // task.
 
-    /// Adds a reference, unless the last one has gone.
+    /// Adds a reference. Returns `false` if the last reference has already been released.
     public boolean tryRetain() {
         for (var count = references.get(); count > 0; count = references.get()) {
             if (references.compareAndSet(count, count + 1)) {
@@ -474,20 +485,23 @@ public final class LogSegment {
         return false;
     }
 
-    /// Takes a reference away. After the last one the files are closed, and deleted if doomed.
+    /// Releases a reference. After the last one, the files are closed, and deleted if [#retire]
+    /// requested it.
     public void release() {
         var remaining = references.decrementAndGet();
         if (remaining < 0) {
-            throw new IllegalStateException("released more often than retained: " + path);
+            throw new IllegalStateException(
+                    "the segment was released more often than it was retained: " + path);
         }
         if (remaining == 0) {
             runInBackground(this::closeFiles);
         }
     }
 
-    /// Gives up the log's own reference. The bytes stay for readers that hold one.
+    /// Releases the log's own reference. Readers that hold a reference can still read the segment.
     ///
-    /// @param renamedTo where the file of batches is now, if it is to be deleted in time
+    /// @param renamedTo the new path of the `.log` file, if it is to be deleted after the last
+    ///   release
     public void retire(Optional<Path> renamedTo) {
         if (!sealed) {
             sealedIndex = new IndexSnapshot(index.view(), index.end(endOffset, sizeBytes));
@@ -514,22 +528,22 @@ public final class LogSegment {
             try {
                 context.disk().delete(currentPath);
             } catch (LogException _) {
-                // The next opening finds it by its name.
+                // Recovery deletes the leftover file.
             }
         }
     }
 
-    /// What of it is mapped.
     SegmentMapping mapping() {
         return mapping;
     }
 
-    /// Has it mapped as far as it reaches, in the background.
+    /// Maps the segment up to its current size, in the background.
     void scheduleMapping() {
         runInBackground(mapping::refresh);
     }
 
-    /// How far it was ever written: above that lie zeros. Does not change once it is sealed.
+    /// Returns the highest position ever written, beyond which the file has only zeros. Constant
+    /// once the segment is sealed.
     long writtenBytes() {
         return writtenBytes;
     }
@@ -538,14 +552,14 @@ public final class LogSegment {
         try {
             context.background().execute(task);
         } catch (RejectedExecutionException e) {
-            task.run(); // The directory is closing: nobody else will.
+            task.run(); // The executor is shutting down.
         }
     }
 
     private SegmentPreallocator preallocator() {
         var current = preallocator;
         if (current == null) {
-            throw new IllegalStateException("not a head: " + path);
+            throw new IllegalStateException("not an active segment: " + path);
         }
         return current;
     }

@@ -6,13 +6,14 @@ import dev.weir.log.disk.MappedBytes;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The first bytes of a segment's file as memory, for as long as somebody holds it.
+/// A reference-counted memory mapping of the start of a segment file. It is unmapped after the last
+/// reference is released.
 ///
-/// The only place that slices a mapping. What lies behind the segment's published end must not be
-/// touched: it may be trimmed away. No CRC or other intrinsic may run over it, because a fault in
-/// one ends the process.
+/// This is the only class that slices a mapping. Bytes beyond the segment's published size must not
+/// be accessed, because they may be trimmed from the file. No CRC or other JVM intrinsic may run
+/// over the mapping, because a page fault error in an intrinsic crashes the process.
 ///
-/// **Threading:** any thread that holds a reference.
+/// Thread-safe for callers that hold a reference.
 public final class MappedRegion {
 
     private final MappedBytes bytes;
@@ -28,25 +29,22 @@ public final class MappedRegion {
         this.onUnmapped = onUnmapped;
     }
 
-    /// Length in bytes.
     public int sizeBytes() {
         return view.limit();
     }
 
-    /// The whole region, for absolute reads only: shared by all readers.
+    /// Returns a buffer over the whole region. All readers share it, so they must use only absolute
+    /// reads.
     ByteBuffer view() {
         return view;
     }
 
-    /// A buffer of its own over a part.
-    ///
-    /// @param position in bytes
-    /// @param length in bytes
+    /// Returns a new read-only buffer over `length` bytes, starting at `position`.
     ByteBuffer slice(int position, int length) {
         return view.slice(position, length).asReadOnlyBuffer();
     }
 
-    /// Adds a holder, unless the last one has gone.
+    /// Adds a reference. Returns `false` if the last reference has already been released.
     boolean tryRetain() {
         for (var count = references.get(); count > 0; count = references.get()) {
             if (references.compareAndSet(count, count + 1)) {
@@ -56,20 +54,21 @@ public final class MappedRegion {
         return false;
     }
 
-    /// Takes one holder away. After the last one the janitor unmaps.
+    /// Releases a reference. After the last one, the region is unmapped in the background.
     ///
-    /// @throws IllegalStateException if there is none
+    /// @throws IllegalStateException if no reference is held
     void release() {
         var remaining = references.decrementAndGet();
         if (remaining < 0) {
-            throw new IllegalStateException("released more often than retained");
+            throw new IllegalStateException(
+                    "the mapping was released more often than it was retained");
         }
         if (remaining == 0) {
             budget.unmap(this);
         }
     }
 
-    /// Only for the janitor.
+    /// Unmaps the region. Called only by [MmapBudget].
     void unmap() {
         bytes.close();
         onUnmapped.run();

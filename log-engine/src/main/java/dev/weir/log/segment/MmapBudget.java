@@ -16,19 +16,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// How many mappings one directory may have, which sealed segments keep theirs, and the janitor
-/// that unmaps.
+/// Limits the number and size of the memory mappings of one data directory, and unmaps released
+/// mappings in the background.
 ///
-/// `vm.max_map_count` bounds the process, and at the bound the JVM dies; so maps are counted, and
-/// who gets none is read through its channel. Sealed segments keep their mapping, the newest ones
-/// first, within a number of bytes. One that nobody has read for [#UNUSED_ROUNDS] calls of
-/// [#dropUnused] is given up.
+/// The JVM crashes if the process reaches `vm.max_map_count`, so a segment that would exceed the
+/// limit is read through its file channel instead. The most recently sealed segments stay mapped,
+/// up to a total size. A mapping that is not read during [#UNUSED_ROUNDS] calls of [#dropUnused] is
+/// released.
 ///
-/// **Threading:** any thread. Unmapping shakes hands with every thread, so one janitor at a time
-/// does it in the background.
+/// Thread-safe. Unmapping requires a handshake with every JVM thread, so only one background task
+/// unmaps at a time.
 public final class MmapBudget {
 
-    /// Ten minutes. What is not mapped is read through its channel, which costs more.
+    /// Ten minutes, at one call per second. The delay is long because reads through the file
+    /// channel cost more.
     static final int UNUSED_ROUNDS = 600;
 
     private final int maxMappings;
@@ -42,26 +43,27 @@ public final class MmapBudget {
     private long sealedBytes;
     private final Set<SegmentMapping> mapped = ConcurrentHashMap.newKeySet();
 
-    /// Owned by who calls [#dropUnused].
+    /// Used only by the thread that calls [#dropUnused].
     private int round;
 
-    /// @param maxMappings most mappings at a time
-    /// @param maxSealedBytes most bytes of sealed segments that stay mapped
-    /// @param background runs the janitor
+    /// @param maxMappings the maximum number of mappings
+    /// @param maxSealedBytes the maximum total size of the sealed segments that stay mapped
+    /// @param background runs the unmapping task
     public MmapBudget(int maxMappings, long maxSealedBytes, Executor background) {
         this.maxMappings = maxMappings;
         this.maxSealedBytes = maxSealedBytes;
         this.background = background;
     }
 
-    /// Mappings that live now.
+    /// Returns the current number of mappings.
     public int mappingCount() {
         return mappingCount.get();
     }
 
-    /// Maps the first bytes of a file, if the budget allows.
+    /// Maps the first `bytes` bytes of a file. Returns empty if `bytes` is 0 or the limit is
+    /// reached.
     ///
-    /// @param onUnmapped run by the janitor after the unmapping
+    /// @param onUnmapped called by the unmapping task after the region is unmapped
     Optional<MappedRegion> tryMap(DiskFile file, long bytes, Runnable onUnmapped) {
         if (bytes == 0) {
             return Optional.empty();
@@ -78,8 +80,8 @@ public final class MmapBudget {
         }
     }
 
-    /// Counts a sealed segment's mapping, and takes the oldest ones away where it is too much. The
-    /// caller holds no segment's monitor.
+    /// Accounts for a sealed segment's mapping, and evicts the oldest mappings above the size
+    /// limit. The caller must not hold the monitor of any [SegmentMapping].
     void trackSealed(LogSegment segment, int bytes) {
         var evicted = new ArrayList<LogSegment>();
         lock.lock();
@@ -99,19 +101,19 @@ public final class MmapBudget {
         evicted.forEach(oldest -> oldest.mapping().drop());
     }
 
-    /// Something of a segment is mapped, or nothing any more.
+    /// Records whether a segment currently has a mapping.
     void onMappingChanged(SegmentMapping mapping, boolean isMapped) {
         var _ = isMapped ? mapped.add(mapping) : mapped.remove(mapping);
     }
 
-    /// Gives up the mappings that nobody uses. To be called about once a second, by one thread.
+    /// Releases idle mappings. Call it about once per second, from a single thread.
     public void dropUnused() {
         if (++round % UNUSED_ROUNDS == 0) {
             mapped.forEach(SegmentMapping::dropUnused);
         }
     }
 
-    /// Forgets a segment that is closed.
+    /// Stops accounting for a segment that is no longer mapped.
     void untrack(LogSegment segment) {
         lock.lock();
         try {
@@ -130,7 +132,7 @@ public final class MmapBudget {
             try {
                 background.execute(this::unmapUnused);
             } catch (RejectedExecutionException e) {
-                unmapUnused(); // The directory is closing: nobody else will.
+                unmapUnused(); // The executor is shutting down.
             }
         }
     }
@@ -142,7 +144,8 @@ public final class MmapBudget {
                 mappingCount.decrementAndGet();
             }
             isUnmapping.set(false);
-            // What came between the last poll and the line above found the janitor running.
+            // A region that was added after the last poll but before the flag was cleared did not
+            // start a new task.
         } while (!unused.isEmpty() && isUnmapping.compareAndSet(false, true));
     }
 }

@@ -7,9 +7,10 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// The file that was made ready to become a log's next segment, if it is there in time.
+/// Preallocates the file for a log's next segment in the background, so that it is ready when the
+/// log rolls.
 ///
-/// **Threading:** the log's writer and background tasks.
+/// Thread-safe: shared by the log's writer and background tasks.
 public final class NextSegmentPreallocator {
 
     private final PartitionFiles files;
@@ -18,7 +19,8 @@ public final class NextSegmentPreallocator {
     private boolean requested;
     private boolean closed;
 
-    /// Which asking is the newest: a file for an earlier one may come beside the one for this.
+    /// Identifies the latest request, so that a file that arrives late for an earlier request is
+    /// discarded.
     private long requestId;
 
     public NextSegmentPreallocator(PartitionFiles files, Executor background) {
@@ -26,9 +28,9 @@ public final class NextSegmentPreallocator {
         this.background = background;
     }
 
-    /// Asks for one, unless it was asked for since the last [#take].
+    /// Starts preallocating a file, unless one has been requested since the last [#take].
     ///
-    /// @param synced whether its zeros are flushed before it is ready
+    /// @param synced whether the zero-filled file is flushed before it is used
     public void request(int bytes, boolean synced) {
         long id;
         synchronized (this) {
@@ -42,7 +44,7 @@ public final class NextSegmentPreallocator {
             background.execute(
                     () -> files.preallocate(bytes, synced).ifPresent(it -> accept(it, id)));
         } catch (RejectedExecutionException _) {
-            // The directory is closing.
+            // The executor is shutting down.
         }
     }
 
@@ -56,7 +58,7 @@ public final class NextSegmentPreallocator {
         files.discard(prepared);
     }
 
-    /// The file, if it is ready. One that comes later is thrown away.
+    /// Returns the file if it is ready. A file that becomes ready later is discarded.
     public synchronized Optional<PreallocatedFile> take() {
         var taken = ready;
         ready = Optional.empty();

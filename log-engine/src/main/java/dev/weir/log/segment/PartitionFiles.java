@@ -18,10 +18,11 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 
-/// One partition's directory: makes, names and renames away its files, and reads and writes the
-/// small ones. Decides nothing.
+/// Provides the file operations for one partition's directory: creates and removes segment files,
+/// and reads and writes the leader epoch history, the log start offset and producer snapshots. It
+/// contains no policy.
 ///
-/// **Threading:** one thread at a time for each file; the callers see to it.
+/// Callers must serialize operations on the same file.
 public final class PartitionFiles {
 
     private static final String EPOCHS = "leader-epochs";
@@ -34,9 +35,9 @@ public final class PartitionFiles {
     private final UUID directoryId;
     private final LongSupplier nonces;
 
-    /// @param directory of the partition
-    /// @param directoryId of the data directory
-    /// @param nonces random numbers that never repeat
+    /// @param directory the partition's directory
+    /// @param directoryId the ID of the data directory
+    /// @param nonces supplies random numbers that do not repeat
     public PartitionFiles(
             SegmentContext context,
             Path directory,
@@ -50,7 +51,7 @@ public final class PartitionFiles {
         this.nonces = nonces;
     }
 
-    /// The partition's directory; need not exist.
+    /// Returns the partition's directory, which may not exist.
     public Path directory() {
         return directory;
     }
@@ -60,7 +61,7 @@ public final class PartitionFiles {
         return new PartitionFiles(context, otherDirectory, partition, directoryId, nonces);
     }
 
-    /// What all segments share.
+    /// Returns the resources shared by all segments of the data directory.
     public SegmentContext context() {
         return context;
     }
@@ -69,14 +70,14 @@ public final class PartitionFiles {
         return context.disk();
     }
 
-    /// Whether there is a directory: there is none before the first append.
+    /// Returns whether the directory exists. It is created by the first append or reset.
     public boolean exists() {
         return disk().isDirectory(directory);
     }
 
-    /// Makes the directory. Not durable before [#syncEntries].
+    /// Creates the directory if it is missing. It is not durable until [#syncEntries].
     ///
-    /// @return whether it was missing
+    /// @return whether the directory was created
     public boolean create() {
         if (exists()) {
             return false;
@@ -85,9 +86,9 @@ public final class PartitionFiles {
         return true;
     }
 
-    /// All entries are durable on return.
+    /// Makes all entries of the directory durable.
     ///
-    /// @param includeParent whether the directory itself may be new
+    /// @param includeParent whether to sync the parent too, because the directory itself may be new
     public void syncEntries(boolean includeParent) {
         disk().syncDirectory(directory);
         if (includeParent) {
@@ -95,12 +96,12 @@ public final class PartitionFiles {
         }
     }
 
-    /// A random number that never repeats, for names.
+    /// Returns a unique random number for a file name.
     public long nonce() {
         return nonces.getAsLong();
     }
 
-    /// A fresh identity for a segment of this partition.
+    /// Returns a new identity, with a new nonce, for a segment of this partition.
     public SegmentIdentity identity(long baseOffset) {
         return new SegmentIdentity(
                 partition.topicId(),
@@ -110,27 +111,28 @@ public final class PartitionFiles {
                 baseOffset);
     }
 
-    /// Where the batches of a segment are.
+    /// Returns the path of a segment's `.log` file.
     public Path log(long baseOffset) {
         return directory.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.LOG));
     }
 
-    /// Where its sidecar is.
+    /// Returns the path of a segment's sidecar file.
     public Path sidecar(long baseOffset) {
         return directory.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.SIDECAR));
     }
 
-    /// A file that was made ready to become the next segment.
+    /// A preallocated file that can become the next segment.
     ///
-    /// @param file open, holding only zeros
-    /// @param path its present name
-    /// @param bytes its size, counted by the space budget
+    /// @param file the open file, which contains only zeros
+    /// @param path its temporary path
+    /// @param bytes its size, which is charged to the [PreallocationBudget]
     public record PreallocatedFile(DiskFile file, Path path, long bytes) {}
 
-    /// Allocates a file for the next segment. For the background.
+    /// Preallocates a file for the next segment. Blocks on disk I/O, so call it on a background
+    /// thread.
     ///
-    /// @param synced whether its zeros are durable on return
-    /// @return empty if the budget or the disk has no room
+    /// @param synced whether to flush the file before returning
+    /// @return empty if the budget is exhausted or a disk operation fails
     public Optional<PreallocatedFile> preallocate(int bytes, boolean synced) {
         if (!context.preallocationBudget().tryReserve(bytes)) {
             return Optional.empty();
@@ -156,7 +158,7 @@ public final class PartitionFiles {
         }
     }
 
-    /// Gives a prepared file up.
+    /// Deletes an unused preallocated file and returns its size to the budget.
     public void discard(PreallocatedFile preallocated) {
         context.preallocationBudget().free(preallocated.bytes());
         preallocated.file().close();
@@ -167,12 +169,12 @@ public final class PartitionFiles {
         try {
             disk().delete(path);
         } catch (LogException _) {
-            // The next opening finds it by its name.
+            // Recovery deletes the leftover file.
         }
     }
 
-    /// Makes the files of a new segment. Nothing of them is durable on return. When it throws, no
-    /// file of these names is left that a later call would meet.
+    /// Creates the files of a new segment. They are not durable on return. If this throws, it
+    /// leaves no file that would make a retry fail.
     public LogSegment.SegmentFiles createSegment(
             long baseOffset, Optional<PreallocatedFile> preallocated) {
         var sidecarPath = sidecar(baseOffset);
@@ -191,12 +193,12 @@ public final class PartitionFiles {
         }
     }
 
-    /// Takes a segment out of the log: its batches first and durably, then its sidecar. In this
-    /// order a crash can leave a sidecar without batches, which is nothing, but never batches
-    /// without the sidecar that says where they were cut. After a call that found no room it may be
-    /// called again, and goes on where that one stopped.
+    /// Removes a segment: durably renames its `.log` file, and then deletes its sidecar. A crash
+    /// can therefore leave an orphaned sidecar, which is harmless, but never batches without the
+    /// sidecar that records their truncation. After a full disk, a retry resumes where the failed
+    /// call stopped.
     ///
-    /// @return the new name of the batches
+    /// @return the new path of the `.log` file
     public Path renameForDeletion(long baseOffset) {
         var log = log(baseOffset);
         var deleted = findRenamed(log).orElseGet(() -> renameForDeletion(log));
@@ -208,10 +210,10 @@ public final class PartitionFiles {
         return deleted;
     }
 
-    /// Takes a segment out of the log that lies wholly below the recorded log start. Nothing has to
-    /// be durable: what a crash brings back is removed by the next opening.
+    /// Removes a segment that lies entirely below the checkpointed log start offset. This does not
+    /// need to be durable, because recovery deletes such a segment if it reappears after a crash.
     ///
-    /// @return the new name of the batches
+    /// @return the new path of the `.log` file
     public Path renameExpired(long baseOffset) {
         var deleted = renameForDeletion(log(baseOffset));
         var sidecar = sidecar(baseOffset);
@@ -248,9 +250,10 @@ public final class PartitionFiles {
         return deleted;
     }
 
-    /// Reads the epoch history.
+    /// Reads the leader epoch history.
     ///
-    /// @return empty if there is none or it is damaged: it is rebuilt from the batches
+    /// @return empty if the file is missing or corrupt, in which case recovery rebuilds it from the
+    ///   batches
     public Optional<LeaderEpochHistory> readEpochs() {
         return read(epochsFile()).flatMap(PartitionFiles::decodeEpochs);
     }
@@ -268,13 +271,13 @@ public final class PartitionFiles {
         epochsFile().write(epochs.encode());
     }
 
-    /// The same, but durable after [#syncEntries] only.
+    /// Like [#writeEpochs], but durable only after [#syncEntries].
     public void writeEpochsUnsynced(LeaderEpochHistory epochs) {
         epochsFile().writeUnsynced(epochs.encode());
     }
 
-    /// The same where nothing is lost with the file: the batches say what it does. Nothing waits
-    /// for the disk.
+    /// Writes the history of a new log without flushing it. If the file is lost, recovery rebuilds
+    /// it from the batches.
     public void writeFirstEpochs(LeaderEpochHistory epochs) {
         epochsFile().writeUnflushed(epochs.encode());
     }
@@ -288,19 +291,19 @@ public final class PartitionFiles {
         }
     }
 
-    /// The log start offset that a reset or a removal set.
+    /// Reads the checkpointed log start offset. Returns empty if the file is missing or corrupt.
     public OptionalLong readLogStart() {
         return read(logStartFile())
                 .map(bytes -> OptionalLong.of(bytes.getLong()))
                 .orElse(OptionalLong.empty());
     }
 
-    /// Sets the log start offset. Durable on return.
+    /// Checkpoints the log start offset. Durable on return.
     public void writeLogStart(long offset) {
         logStartFile().write(ByteBuffer.allocate(Long.BYTES).putLong(0, offset).array());
     }
 
-    /// Reads the producer states at an offset.
+    /// Reads the producer snapshot at an offset. Returns empty if it is missing or corrupt.
     public Optional<ProducerStates> readProducerSnapshot(long offset, int maxProducers) {
         return CheckpointFile.readBytes(
                         disk(), producerSnapshotPath(offset), MAX_PRODUCER_SNAPSHOT_BYTES)
@@ -308,20 +311,20 @@ public final class PartitionFiles {
                 .filter(states -> states.mapEndOffset() == offset);
     }
 
-    /// Writes producer states. Durable on return.
+    /// Writes a producer snapshot. Durable on return.
     ///
-    /// @param snapshot from [ProducerStates#encodeSnapshot]
+    /// @param snapshot the result of [ProducerStates#encodeSnapshot]
     public void writeProducerSnapshot(long offset, byte[] snapshot) {
         var name = SegmentFileNames.of(offset, SegmentFileNames.PRODUCERS);
         CheckpointFile.replace(disk(), directory, name, snapshot);
     }
 
-    /// Base offsets of the segment files, ascending.
+    /// Returns the base offsets of the segment files, ascending.
     public List<Long> segmentBaseOffsets() {
         return offsetsInNames(SegmentFileNames.LOG);
     }
 
-    /// Offsets at which there are producer states, rising.
+    /// Returns the offsets of the producer snapshots, ascending.
     public List<Long> producerSnapshots() {
         return offsetsInNames(SegmentFileNames.PRODUCERS);
     }
@@ -336,8 +339,8 @@ public final class PartitionFiles {
                 .toList();
     }
 
-    /// Removes all but the newest producer states. Those at the log start stay as long as it does:
-    /// they came with a reset, and no batch of the log could tell them again.
+    /// Deletes all but the newest `retainCount` producer snapshots. The snapshot at the log start
+    /// offset is also kept, because it cannot be rebuilt from the log's batches.
     public void deleteOldProducerSnapshots(int retainCount, long logStartOffset) {
         var all = producerSnapshots();
         for (var at : all.subList(0, Math.max(0, all.size() - retainCount))) {
@@ -347,7 +350,7 @@ public final class PartitionFiles {
         }
     }
 
-    /// Removes the producer states above an offset. Durable on return.
+    /// Deletes the producer snapshots above an offset. Durable on return.
     public void deleteProducerSnapshotsAbove(long offset) {
         var above = producerSnapshots().stream().filter(at -> at > offset).toList();
         above.forEach(at -> disk().delete(producerSnapshotPath(at)));

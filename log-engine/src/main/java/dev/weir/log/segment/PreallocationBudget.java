@@ -3,20 +3,20 @@ package dev.weir.log.segment;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Space that one directory may have allocated ahead of all its logs' heads.
+/// Limits the total disk space that is preallocated for the active segments of one data directory.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class PreallocationBudget {
 
     private final long maxBytes;
     private final AtomicLong used = new AtomicLong();
 
-    /// @param maxBytes in bytes
     public PreallocationBudget(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    /// Takes bytes, or none.
+    /// Reserves `bytes`, or returns `false` without reserving anything if that would exceed the
+    /// limit.
     boolean tryReserve(long bytes) {
         if (used.addAndGet(bytes) > maxBytes) {
             used.addAndGet(-bytes);
@@ -29,7 +29,7 @@ public final class PreallocationBudget {
         used.addAndGet(-bytes);
     }
 
-    /// Bytes allocated and not yet written.
+    /// Returns the number of bytes that are preallocated and not yet written.
     public long usedBytes() {
         return used.get();
     }

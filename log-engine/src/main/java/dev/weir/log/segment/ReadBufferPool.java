@@ -7,19 +7,22 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/// Direct buffers for reads through channels, kept by size class.
+/// A pool of direct buffers, in power-of-two size classes, for reading segments through file
+/// channels.
 ///
-/// Bounded in what it keeps, not in what it lends: the caller's budget of bytes in flight bounds
-/// that, and who has another way asks [#hasCapacity] first.
+/// The pool bounds its idle buffers but not the borrowed ones; the caller's limit on bytes in
+/// flight bounds those. Callers that can serve a read from a memory mapping instead check
+/// [#hasCapacity] first.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class ReadBufferPool {
 
     private static final int SMALLEST_SHIFT = 16;
     private static final int LARGEST_SHIFT = 21;
     private static final int POOLED_PER_CLASS = 16;
 
-    /// Slow readers hold what they were lent: beyond it they are to hold mapped pages.
+    /// Slow consumers hold their buffers for a long time. Above this total, reads are served from
+    /// memory mappings where possible.
     static final long MAX_BORROWED_BYTES = 32L << 20;
 
     private final List<ArrayBlockingQueue<ByteBuffer>> sizeClasses =
@@ -28,12 +31,12 @@ public final class ReadBufferPool {
                     .toList();
     private final AtomicLong borrowedBytes = new AtomicLong();
 
-    /// Whether little enough is lent for those who could do without.
+    /// Returns whether less than [#MAX_BORROWED_BYTES] is currently borrowed.
     boolean hasCapacity() {
         return borrowedBytes.get() < MAX_BORROWED_BYTES;
     }
 
-    /// A cleared buffer of at least this many bytes.
+    /// Returns a cleared buffer with a capacity of at least `bytes`.
     ByteBuffer acquire(int bytes) {
         var buffer = pollOrAllocate(bytes);
         borrowedBytes.addAndGet(buffer.capacity());
@@ -49,7 +52,7 @@ public final class ReadBufferPool {
         return pooled != null ? pooled.clear() : ByteBuffer.allocateDirect(1 << shift);
     }
 
-    /// Takes a buffer back; nobody may use it any more.
+    /// Returns a buffer to the pool. It must not be used afterwards.
     void release(ByteBuffer buffer) {
         borrowedBytes.addAndGet(-buffer.capacity());
         var shift = shiftFor(buffer.capacity());

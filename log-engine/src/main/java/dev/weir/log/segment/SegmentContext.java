@@ -5,13 +5,13 @@ import dev.weir.log.disk.Disk;
 
 import java.util.concurrent.Executor;
 
-/// What all segments of one data directory share.
+/// The resources that all log segments of one data directory share.
 ///
-/// @param disk where they are
-/// @param mmapBudget mappings
-/// @param preallocationBudget prepared space
-/// @param background runs what nobody waits for
-/// @param buffers for reads through channels
+/// @param disk the file system access
+/// @param mmapBudget the limit on memory mappings
+/// @param preallocationBudget the limit on preallocated space
+/// @param background runs asynchronous work, such as preallocation, unmapping and deletion
+/// @param buffers the buffers for reads through file channels
 public record SegmentContext(
         Disk disk,
         MmapBudget mmapBudget,

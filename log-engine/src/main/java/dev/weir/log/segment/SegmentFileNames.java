@@ -4,16 +4,16 @@ package dev.weir.log.segment;
 import java.util.Locale;
 import java.util.OptionalLong;
 
-/// The names of the files in a partition's directory.
+/// Formats and parses the names of the files in a partition's directory.
 ///
-/// | name | what |
+/// | name | content |
 /// |---|---|
-/// | `%020d.log` | batches from this base offset on; Kafka's name, so Kafka's tools read it |
-/// | `%020d.sidecar` | the segment's identity, index and end: [SegmentSidecar] |
-/// | `%020d.producers` | producer states at this offset |
-/// | `<name>.<nonce>.gone` | renamed away by a truncation, reset or recovery; deleted in time |
-/// | `<nonce>.prepared` | space for the next segment; holds nothing |
-/// | `<name>.<nonce>.cleaned` | a compacted segment before it has its name |
+/// | `%020d.log` | the batches from this base offset; named as in Kafka, so that Kafka's tools can read it |
+/// | `%020d.sidecar` | the segment's identity, index and end; see [SegmentSidecar] |
+/// | `%020d.producers` | the producer snapshot at this offset |
+/// | `<name>.<nonce>.gone` | a file that was removed from the log and awaits deletion |
+/// | `<nonce>.prepared` | preallocated space for the next segment, or a segment that is being rebuilt |
+/// | `<name>.<nonce>.cleaned` | a compacted segment that is not installed yet |
 public final class SegmentFileNames {
 
     public static final String LOG = ".log";
@@ -27,15 +27,16 @@ public final class SegmentFileNames {
 
     private SegmentFileNames() {}
 
-    /// The name of a file that belongs to an offset.
+    /// Returns the file name for an offset.
     ///
-    /// @param suffix one of [#LOG], [#SIDECAR], [#PRODUCERS]
+    /// @param suffix [#LOG], [#SIDECAR] or [#PRODUCERS]
     public static String of(long offset, String suffix) {
-        // In some languages %d writes other digits.
+        // In some locales, %d produces non-ASCII digits.
         return String.format(Locale.ROOT, "%020d%s", offset, suffix);
     }
 
-    /// The offset in a name that [#of] made with this suffix; empty for every other name.
+    /// Returns the offset in a name that [#of] produces with this suffix, or empty for any other
+    /// name.
     public static OptionalLong offsetIn(String name, String suffix) {
         if (name.length() != DIGITS + suffix.length() || !name.endsWith(suffix)) {
             return OptionalLong.empty();

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
-/// One segment's part of a flush: what it covers, captured on the log's turn.
+/// The part of a log flush that covers one segment. The log's writer captures the segment's state,
+/// and a flush thread then syncs its files.
 ///
-/// @param segment held by a reference until [#release]
-/// @param end where its batches ended
-/// @param entries its index
+/// @param segment the segment, retained until [#release]
+/// @param end the end of its batches when the flush began
+/// @param entries its index at that time
 /// @param sealed whether it was sealed
-/// @param unflushedBytes of batches that were not durable
-/// @param sidecarDirty whether the sidecar was not
-/// @param entryDirty whether its directory entries were not
+/// @param unflushedBytes the size of the batches that were not durable
+/// @param sidecarDirty whether its sidecar needed a flush
+/// @param entryDirty whether its directory entries were not durable
 public record SegmentFlush(
         LogSegment segment,
         SegmentIndex.Entry end,
@@ -19,10 +20,10 @@ public record SegmentFlush(
         boolean sidecarDirty,
         boolean entryDirty) {
 
-    // Entries are written many at a time: they only save work after a crash.
+    // Index entries are written in groups, because they only speed up recovery after a crash.
     private static final int ENTRIES_PER_WRITE = 32;
 
-    /// Waits for the disk.
+    /// Flushes the batches and, if necessary, writes and flushes the sidecar. Blocks on disk I/O.
     public void run() {
         if (unflushedBytes > 0 || entryDirty) {
             segment.file().flush();
@@ -37,12 +38,12 @@ public record SegmentFlush(
         if (sidecarDirty) {
             sidecar.flush();
             if (sealed) {
-                sidecar.close(); // It is opened again if the segment is cut.
+                sidecar.close(); // A truncation reopens it.
             }
         }
     }
 
-    /// Ends the hold on the segment.
+    /// Releases the reference to the segment.
     public void release() {
         segment.release();
     }

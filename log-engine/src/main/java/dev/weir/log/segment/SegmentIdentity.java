@@ -3,17 +3,17 @@ package dev.weir.log.segment;
 
 import java.util.UUID;
 
-/// Whose segment this is. Batches name no partition, so the sidecar does.
+/// Identifies the partition, data directory and base offset to which a segment file belongs.
+/// Batches do not name their partition, so this is stored in the segment's sidecar file to detect
+/// misplaced files.
 ///
-/// @param topicId the partition's topic
-/// @param partition its number
-/// @param directoryId the data directory it was written in
-/// @param nonce random, new for each life of a segment
-/// @param baseOffset first offset it may hold
+/// @param directoryId the ID of the data directory in which the segment was written
+/// @param nonce a random number that distinguishes successive segments with the same base offset
+/// @param baseOffset the lowest offset that the segment can contain
 public record SegmentIdentity(
         UUID topicId, int partition, UUID directoryId, long nonce, long baseOffset) {
 
-    /// Whether both are of the same place, whatever their lives.
+    /// Returns whether both identities are equal apart from their nonces.
     public boolean isSameLocation(SegmentIdentity other) {
         return topicId.equals(other.topicId)
                 && partition == other.partition

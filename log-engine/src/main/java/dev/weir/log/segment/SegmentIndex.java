@@ -6,17 +6,20 @@ import dev.weir.record.RecordBatch;
 import java.util.Arrays;
 import java.util.List;
 
-/// The sparse index of one segment: an entry every few KiB, for offsets, times and checks.
+/// The sparse in-memory index of one segment, with an entry every few KiB. It combines an offset
+/// index, a time index and checksums for detecting corruption.
 ///
-/// **Threading:** one writer; readers take a [View].
+/// There must be a single writer. Readers on other threads use an immutable [View].
 public final class SegmentIndex {
 
-    /// What is known at one position.
+    /// An index entry, or the end of a segment.
     ///
-    /// @param offset base offset of the batch that begins at `position`; all before are below it
-    /// @param position in the segment, in bytes
-    /// @param maxTimestampMs largest timestamp of the batches before `position`; -1 for none
-    /// @param chain [ChainedChecksum] value of the batches before `position`
+    /// @param offset the base offset of the batch at `position`, or the end offset; all earlier
+    ///   records are below it
+    /// @param position the byte position in the segment file
+    /// @param maxTimestampMs the maximum timestamp of the batches before `position`, or -1 if there
+    ///   is none
+    /// @param chain the [ChainedChecksum] of the batches before `position`
     public record Entry(long offset, int position, long maxTimestampMs, int chain) {}
 
     private static final long NO_TIMESTAMP = -1;
@@ -27,14 +30,14 @@ public final class SegmentIndex {
     private int chain;
     private long maxTimestampMs = NO_TIMESTAMP;
 
-    /// @param baseOffset the segment's
-    /// @param intervalBytes bytes of batches between two entries
+    /// @param baseOffset the base offset of the segment
+    /// @param intervalBytes the minimum number of bytes between two entries
     public SegmentIndex(long baseOffset, int intervalBytes) {
         this.intervalBytes = intervalBytes;
         this.view = View.initial(baseOffset);
     }
 
-    /// Takes a batch that lies at this position, behind all taken before.
+    /// Adds the next batch of the segment, which starts at `position`.
     public void add(RecordBatch batch, int position) {
         var current = view;
         if (position - current.last().position() >= intervalBytes) {
@@ -44,19 +47,21 @@ public final class SegmentIndex {
         maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestampMs());
     }
 
-    /// Takes entries that say the same of other sums.
+    /// Replaces the entries after their checksums have been rebuilt.
     void replace(View entries) {
         view = entries;
     }
 
-    /// Forgets what lies at and above a cut.
+    /// Removes the entries beyond `end`, and resets the checksum and the maximum timestamp to its
+    /// values.
     public void truncateTo(Entry end) {
         view = view.truncatedTo(end.position());
         chain = end.chain();
         maxTimestampMs = end.maxTimestampMs();
     }
 
-    /// Takes an entry that was stored.
+    /// Adds an entry that was loaded from the sidecar, and continues from its checksum and
+    /// timestamp.
     public void restore(Entry entry) {
         if (entry.position() > view.last().position()) {
             view = view.with(entry);
@@ -65,34 +70,34 @@ public final class SegmentIndex {
         maxTimestampMs = entry.maxTimestampMs();
     }
 
-    /// Takes what was stored of the batches before a position, where their end is.
+    /// Continues from the checksum and timestamp of a stored entry, without adding that entry.
     public void restoreEnd(Entry end) {
         chain = end.chain();
         maxTimestampMs = end.maxTimestampMs();
     }
 
-    /// The end of what was added, as an entry.
+    /// Returns an entry for the end of the batches added so far.
     ///
-    /// @param endOffset exclusive end of the batches
-    /// @param endPosition their length in bytes
+    /// @param endOffset the end offset of the batches, exclusive
+    /// @param endPosition their total size in bytes
     public Entry end(long endOffset, int endPosition) {
         return new Entry(endOffset, endPosition, maxTimestampMs, chain);
     }
 
-    /// Largest timestamp of all batches added; -1 for none.
+    /// Returns the maximum timestamp of all batches added, or -1 if there is none.
     public long maxTimestampMs() {
         return maxTimestampMs;
     }
 
-    /// The entries now. *Any thread.*
+    /// Returns a snapshot of the entries. Thread-safe.
     public View view() {
         return view;
     }
 
-    /// An immutable state of the index. Its first entry is the segment's beginning.
+    /// An immutable snapshot of the index. Its first entry is always the start of the segment.
     public static final class View {
 
-        // Shared between views: slots at and above count belong to later ones.
+        // The array is shared between views; slots at and above count belong to later views.
         private final Entry[] entries;
         private final int count;
 
@@ -105,7 +110,7 @@ public final class SegmentIndex {
             return new View(new Entry[] {new Entry(baseOffset, 0, NO_TIMESTAMP, 0)}, 1);
         }
 
-        /// @param entries the beginning first
+        /// @param entries all entries, starting with the one for position 0
         static View of(List<Entry> entries) {
             return new View(entries.toArray(Entry[]::new), entries.size());
         }
@@ -127,35 +132,36 @@ public final class SegmentIndex {
             return new View(Arrays.copyOf(entries, retained), retained);
         }
 
-        /// Number of entries, the beginning included.
+        /// Returns the number of entries, including the first.
         public int count() {
             return count;
         }
 
-        /// One entry, from 0.
+        /// Returns the entry at index `i`, from 0.
         public Entry get(int i) {
             if (i >= count) {
-                throw new IndexOutOfBoundsException(i + " of " + count);
+                throw new IndexOutOfBoundsException(
+                        "index entry " + i + " is out of bounds; there are " + count + " entries");
             }
             return entries[i];
         }
 
-        /// All entries but the beginning, which is in a sidecar's header.
+        /// Returns the entries that a sidecar stores: all but the first, which its header implies.
         public List<Entry> stored() {
             return Arrays.asList(entries).subList(1, count);
         }
 
-        /// The entry with the largest position.
+        /// Returns the entry with the highest position.
         public Entry last() {
             return entries[count - 1];
         }
 
-        /// Number of the last entry at or below a position.
+        /// Returns the index of the last entry at or below a position.
         int indexAt(long position) {
             return floorIndex(Long.MAX_VALUE, position);
         }
 
-        /// The last entry whose offset is at or below this one; the beginning if there is none.
+        /// Returns the last entry at or below an offset, or the first entry if there is none.
         public Entry floorOffset(long offset) {
             var low = 0;
             var high = count - 1;
@@ -170,13 +176,13 @@ public final class SegmentIndex {
             return entries[low];
         }
 
-        /// The last entry at or below both an offset and a position; the beginning if there is
-        /// none.
+        /// Returns the last entry at or below both an offset and a position, or the first entry if
+        /// there is none.
         public Entry floor(long offset, long position) {
             return entries[floorIndex(offset, position)];
         }
 
-        /// The entry before [#floor], or the beginning.
+        /// Returns the entry before [#floor], or the first entry if there is none.
         public Entry entryBeforeFloor(long offset, long position) {
             return entries[Math.max(0, floorIndex(offset, position) - 1)];
         }
@@ -196,7 +202,7 @@ public final class SegmentIndex {
             return low;
         }
 
-        /// The last entry before which all timestamps are below this one.
+        /// Returns the last entry before which all timestamps are below `timestampMs`.
         public Entry floorTimestamp(long timestampMs) {
             var low = 0;
             var high = count - 1;

@@ -3,14 +3,14 @@ package dev.weir.log.segment;
 
 import java.nio.file.Path;
 
-/// One segment of a log, for listings.
+/// An immutable description of one log segment: its file, offset range, size and maximum timestamp.
 ///
-/// @param file its batches
-/// @param baseOffset first offset it may hold
-/// @param endOffset exclusive
-/// @param sizeBytes bytes of batches, prepared space not counted
-/// @param maxTimestampMs largest timestamp in it; -1 if it has none
-/// @param sealed whether it takes no more appends
+/// @param file the `.log` file
+/// @param baseOffset the lowest offset that the segment can contain
+/// @param endOffset the end offset, exclusive
+/// @param sizeBytes the size of the batches, excluding preallocated space
+/// @param maxTimestampMs the maximum timestamp, or -1 if there is none
+/// @param sealed whether the segment no longer accepts appends
 public record SegmentInfo(
         Path file,
         long baseOffset,

@@ -6,13 +6,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// The segments of a log, lowest first. Immutable: the writer publishes another one at a roll, a
-/// truncation, a reset, a removal, a compaction.
+/// An immutable list of a log's segments in offset order. The log's writer publishes a new list on
+/// each roll, truncation, reset, deletion and compaction.
 ///
-/// @param all rising base offsets
+/// @param all the segments, by ascending base offset
 public record SegmentList(List<LogSegment> all) {
 
-    /// Takes a copy.
+    /// Copies the list.
     public SegmentList {
         all = List.copyOf(all);
     }
@@ -31,14 +31,14 @@ public record SegmentList(List<LogSegment> all) {
         return new SegmentList(next);
     }
 
-    /// @throws IllegalStateException unless these follow each other here
+    /// Throws [IllegalStateException] unless `expected` is a consecutive part of this list.
     public void requireAll(List<LogSegment> expected) {
         if (Collections.indexOfSubList(all, expected) < 0) {
-            throw new IllegalStateException(expected + " are not of the log");
+            throw new IllegalStateException(expected + " are not consecutive segments of the log");
         }
     }
 
-    /// With one segment where others were that follow each other.
+    /// Returns a list in which `replacement` replaces the consecutive `oldSegments`.
     public SegmentList replaced(List<LogSegment> oldSegments, LogSegment replacement) {
         requireAll(oldSegments);
         var next = new ArrayList<>(all);
@@ -56,7 +56,8 @@ public record SegmentList(List<LogSegment> all) {
         return new SegmentList(all.subList(0, all.size() - 1));
     }
 
-    /// Index of the last segment whose base is at or below an offset; 0 if there is none.
+    /// Returns the index of the last segment whose base offset is at or below `offset`, or 0 if
+    /// there is none.
     public int floor(long offset) {
         var low = 0;
         var high = all.size() - 1;
@@ -71,7 +72,8 @@ public record SegmentList(List<LogSegment> all) {
         return low;
     }
 
-    /// The segments that a flush has to do with. Only the newest can be dirty: a flush takes all.
+    /// Returns the segments that need a flush. They are always at the end of the list, because each
+    /// flush covers all dirty segments.
     public List<LogSegment> dirty() {
         var from = all.size();
         while (from > 0 && all.get(from - 1).isDirty()) {

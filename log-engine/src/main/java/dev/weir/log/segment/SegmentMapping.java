@@ -8,35 +8,35 @@ import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What of one segment is mapped, and the trimming that has to wait for mappings.
+/// Manages the memory mapping of one segment, and trims its unused preallocated space once no
+/// mapping covers it.
 ///
-/// A head is mapped as far as it is allocated, once somebody reads it, and again after each step if
-/// it was read since: to unmap is to stop every thread of the process for a moment. A sealed
-/// segment is mapped as far as its batches reach. Space that was never written is trimmed once the
-/// segment is sealed and no mapping reaches there any more.
+/// An active segment is mapped up to its allocated size on the first read. After a preallocation
+/// step, it is remapped only if it has been read since, because unmapping briefly stops every
+/// thread of the JVM. A sealed segment is mapped up to the end of its batches.
 ///
-/// **Threading:** any thread. Mapping, trimming and leaving take turns, so that each sees what the
-/// others did.
+/// Thread-safe. Mapping, trimming and retiring are serialized by this object's monitor.
 final class SegmentMapping {
 
     private final LogSegment segment;
     private final SegmentContext context;
     private final AtomicInteger regionsAboveEnd = new AtomicInteger();
     private volatile @Nullable MappedRegion region;
-    // Since the last mapping.
+    // Whether the segment was read since it was last mapped.
     private volatile boolean isRead;
-    // Since the last look for unused ones.
+    // Whether the segment was read since the last call of dropUnused().
     private volatile boolean isUsed;
-    private boolean retired; // guarded by this
+    private boolean retired; // Guarded by this.
 
     SegmentMapping(LogSegment segment, SegmentContext context) {
         this.segment = segment;
         this.context = context;
     }
 
-    /// The mapping, held for the caller; empty if there is none now. The first reader of a head has
-    /// it made, or made anew if the head has outgrown it. Not of a sealed segment: one that was
-    /// found on the disk must be read through the channel, which checks it.
+    /// Returns the current mapping with a reference for the caller, or empty if there is none. The
+    /// first read of an active segment schedules a mapping if there is none or the segment has
+    /// outgrown it. Reads never map a sealed segment, because one that was loaded from disk must be
+    /// read through the file channel, which verifies it.
     Optional<MappedRegion> retain() {
         if (!isUsed) {
             isUsed = true;
@@ -56,13 +56,13 @@ final class SegmentMapping {
         return Optional.empty();
     }
 
-    /// Gives the mapping up; readers keep theirs.
+    /// Releases the mapping. Readers that hold a reference can continue to use it.
     synchronized void drop() {
         replace(null);
         isRead = false;
     }
 
-    /// Gives the mapping up, unless somebody used it since the last call.
+    /// Releases the mapping unless it was used since the previous call.
     void dropUnused() {
         if (isUsed) {
             isUsed = false;
@@ -72,7 +72,7 @@ final class SegmentMapping {
         }
     }
 
-    /// The segment is no longer the log's: it is not mapped any more.
+    /// Permanently releases the mapping, because the segment is no longer part of the log.
     void retire() {
         synchronized (this) {
             retired = true;
@@ -100,32 +100,33 @@ final class SegmentMapping {
         }
     }
 
-    /// Maps what there is now. For the background.
+    /// Remaps the segment to its current size if necessary. Call it on a background thread.
     void refresh() {
         if (!segment.tryRetain()) {
             return;
         }
         try {
             var sealedBytes = map();
-            // Not under this monitor: it may take another segment's mapping away.
+            // Call this outside the monitor, because it may evict another segment's mapping.
             if (sealedBytes > 0) {
                 context.mmapBudget().trackSealed(segment, sealedBytes);
                 untrackIfRetired();
             }
         } catch (LogException _) {
-            // Without a mapping it is read through the channel.
+            // Without a mapping, reads use the file channel.
         } finally {
             segment.release();
         }
     }
 
-    /// Maps and trims what there is now. For the background.
+    /// Calls [#refresh] and [#trim]. Call it on a background thread.
     void refreshAndTrim() {
         refresh();
         trim();
     }
 
-    /// @return bytes mapped of a sealed segment; 0 if none were
+    /// Remaps the segment if necessary. Returns the size of the new mapping if the segment is
+    /// sealed, and otherwise 0.
     private synchronized int map() {
         if (retired) {
             return 0;
@@ -158,7 +159,8 @@ final class SegmentMapping {
         return isSealed && next.isPresent() ? bytes : 0;
     }
 
-    /// Trims what was never written, once no mapping reaches there. For the background.
+    /// Trims the unwritten space of a sealed segment, unless a mapping covers it. Call it on a
+    /// background thread.
     void trim() {
         if (segment.tryRetain()) {
             try {
@@ -169,7 +171,7 @@ final class SegmentMapping {
         }
     }
 
-    /// Trims; whoever calls keeps the file open meanwhile.
+    /// Like [#trim], for a caller that already keeps the file open.
     synchronized void trimRetained() {
         if (!segment.isSealed() || regionsAboveEnd.get() > 0) {
             return;
@@ -179,7 +181,7 @@ final class SegmentMapping {
                 segment.file().trimTo(segment.writtenBytes());
             }
         } catch (LogException _) {
-            // Zeros behind the end harm nobody.
+            // Trailing zeros are harmless.
         }
     }
 }

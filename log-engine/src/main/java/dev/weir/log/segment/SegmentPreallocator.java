@@ -9,31 +9,33 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The zero-filled space ahead of a head, made in growing steps by a background thread.
+/// Preallocates zero-filled space at the end of an active segment's file, on a background thread
+/// and in steps that double in size.
 ///
-/// Writing into it finds its pages in memory, in larger pieces than batches would make. Where it is
-/// synced too, a flush of what is written there changes no file-system structure, which is 2 to 4
-/// times cheaper, and the disk has written everything twice.
+/// Appends then write to pages that are already in the page cache, in larger units than small
+/// batches would create. If the zeros are also flushed, a flush of appended data changes no file
+/// system metadata and is 2 to 4 times cheaper, at the cost of writing everything to disk twice.
 ///
-/// It is only ever a help: a writer that needs more than there is takes over and grows the file
-/// itself, and the step under way stops. The two never write to one place: each chunk of zeros goes
-/// behind the end of the file under the lock, and only while the writer has not taken over.
+/// Preallocation is only an optimization. If an append needs more space than is available, the
+/// writer takes over and extends the file itself, and the current step stops. The two never write
+/// to the same range: each chunk of zeros is appended under the lock, and only if the writer has
+/// not taken over.
 ///
-/// **Threading:** [#beforeWrite], [#afterWrite], [#stop] by the log's writer; one background task
-/// at a time.
+/// The log's writer calls [#beforeWrite], [#afterWrite] and [#stop]. At most one background task
+/// runs at a time.
 final class SegmentPreallocator {
 
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /// No space is made for a head that holds less than this part of a step: it is one of many that
-    /// take a record now and then, and the space would be most of what it takes.
+    /// Nothing is preallocated until the segment holds 1/128 of a step. Otherwise preallocated
+    /// space would dominate the disk usage of many nearly idle partitions.
     private static final int MIN_FILL_DIVISOR = 128;
 
     private static final int BACK_OFF_STEPS = 4;
     private static final int FLUSH_EVERY_BYTES = 4 * CHUNK_BYTES;
 
-    /// A write of this size makes pages as large as zeros would: where no flush gains by them, they
-    /// would only be written over.
+    /// A write of at least this size allocates page cache in units as large as preallocation would.
+    /// It does not trigger a step unless the zeros are flushed.
     static final int LARGE_WRITE_BYTES = 128 << 10;
 
     private final DiskFile file;
@@ -43,19 +45,20 @@ final class SegmentPreallocator {
     private final Executor background;
     private final Runnable onGrown;
     private final ReentrantLock lock = new ReentrantLock();
-    // Reserved from the budget and not yet written over.
+    // The bytes reserved from the budget that appends have not yet overwritten.
     private final AtomicLong reserved = new AtomicLong();
     private volatile long allocatedBytes;
     private volatile boolean taskPending;
     private volatile int stepBytes;
     private volatile boolean synced;
-    // No step begins before the head is here: after one that did not help, the next would not.
+    // No step starts before appends reach this position. It is the backoff after an unsuccessful
+    // step.
     private volatile long resumePosition;
-    private boolean takenOver; // guarded by lock
-    private boolean stopped; // guarded by lock
+    private boolean takenOver; // Guarded by lock.
+    private boolean stopped; // Guarded by lock.
 
-    /// @param limitBytes never allocates above this size
-    /// @param onGrown told by the background thread after each step
+    /// @param limitBytes the file size beyond which nothing is preallocated
+    /// @param onGrown called on the background thread after each step that extended the file
     SegmentPreallocator(
             DiskFile file,
             long limitBytes,
@@ -74,27 +77,31 @@ final class SegmentPreallocator {
         this.allocatedBytes = file.sizeBytes();
     }
 
-    /// @param initialBytes the next step
-    /// @param maxBytes where doubling ends
-    /// @param synced whether steps are flushed
+    /// The sizes of the preallocation steps.
+    ///
+    /// @param initialBytes the size of the first step
+    /// @param maxBytes the size at which steps stop doubling
+    /// @param synced whether the zeros are flushed
     record StepConfig(int initialBytes, int maxBytes, boolean synced) {}
 
-    /// Whether steps are flushed from now on.
+    /// Sets whether future steps are flushed.
     void setSynced(boolean enabled) {
         synced = enabled;
     }
 
-    /// The size of the next step: a following segment begins with it.
+    /// Returns the size of the next step, which the next segment uses as its first.
     int stepBytes() {
         return stepBytes;
     }
 
-    /// Counts space that came with the file.
+    /// Takes over the budget reservation of a file that was preallocated before the segment was
+    /// created.
     void adopt(long bytes) {
         reserved.addAndGet(bytes);
     }
 
-    /// To be called before a write that ends here.
+    /// Must be called before a write that ends at `endPosition`. Stops the current step if the
+    /// write extends the file.
     void beforeWrite(long endPosition) {
         if (endPosition <= allocatedBytes) {
             return;
@@ -107,10 +114,10 @@ final class SegmentPreallocator {
         }
     }
 
-    /// To be called after a write; may start the next step.
+    /// Must be called after each write. May start the next step.
     ///
-    /// @param writtenBytes how many were written
-    /// @param endPosition where they ended
+    /// @param writtenBytes the size of the write
+    /// @param endPosition the position at which it ended
     void afterWrite(long writtenBytes, long endPosition) {
         var consumed = Math.min(writtenBytes, reserved.get());
         if (consumed > 0) {
@@ -143,11 +150,11 @@ final class SegmentPreallocator {
         try {
             background.execute(this::allocateStep);
         } catch (RejectedExecutionException e) {
-            taskPending = false; // The directory is closing.
+            taskPending = false; // The executor is shutting down.
         }
     }
 
-    /// Stops for good. On return no zeros will be written any more.
+    /// Stops preallocation permanently. No zeros are written after this returns.
     void stop() {
         lock.lock();
         try {
@@ -171,7 +178,7 @@ final class SegmentPreallocator {
             reserved.addAndGet(step);
             var grown = grow(step);
             if (grown < step) {
-                // The writer is faster than zeros can be made.
+                // Appends are outpacing preallocation, so back off.
                 resumePosition = allocatedBytes + BACK_OFF_STEPS * (long) stepBytes;
                 releaseReserved(step - grown);
             }
@@ -180,7 +187,7 @@ final class SegmentPreallocator {
                 onGrown.run();
             }
         } catch (LogException e) {
-            // Full or failed: the writer will meet it itself if it matters.
+            // The disk is full or has failed. Appends report that themselves if it affects them.
             resumePosition = allocatedBytes + stepBytes;
             releaseReserved(reserved.get());
         } finally {
@@ -188,7 +195,8 @@ final class SegmentPreallocator {
         }
     }
 
-    /// @return bytes allocated; fewer than asked for if the writer took over
+    /// Extends the file and returns the number of bytes added, which is less than `step` if the
+    /// writer took over or preallocation was stopped.
     private long grow(long step) {
         var grown = 0L;
         while (grown < step) {
@@ -205,7 +213,8 @@ final class SegmentPreallocator {
             } finally {
                 lock.unlock();
             }
-            // Now and then, because a flush of the batches waits for all the zeros there are.
+            // Flush in small amounts, because a flush of appended batches also waits for all
+            // unflushed zeros.
             if (synced && (grown % FLUSH_EVERY_BYTES == 0 || grown == step)) {
                 file.flush();
             }

@@ -9,22 +9,24 @@ import dev.weir.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/// Whole batches between two places that a segment's index knows, and with them the means to tell
-/// whether bytes are the ones that were written there: also the offsets and epochs that lie outside
-/// a batch's own checksum.
+/// A range of complete batches between two index entries of a segment, used to detect corruption.
+/// The entries' chained checksums verify the bytes of the range, including the offsets and leader
+/// epochs that the batch CRCs do not cover.
 ///
-/// @param from where the first batch begins
-/// @param to where the last one ends
+/// @param from the entry at the start of the first batch
+/// @param to the entry at the end of the last batch
 public record SegmentRange(Entry from, Entry to) {
 
-    /// Checksums of two batches that have nothing to do with each other differ in 16 bits or so.
+    /// The most bits in which a corrupt CRC field may differ from the original. The CRCs of
+    /// unrelated batches differ in about 16 bits.
     private static final int MAX_FLIPPED_BITS = 3;
 
-    /// The smallest part that has these positions of a segment. *Any thread.*
+    /// Returns the smallest range that contains the given byte positions, limited to the segment's
+    /// settled data (see [LogSegment#settle]). Thread-safe.
     ///
-    /// @param fromPosition in its batches
-    /// @param toPosition exclusive, above `fromPosition`
-    /// @return empty above what was not written just now
+    /// @param fromPosition the start position, inclusive
+    /// @param toPosition the end position, exclusive; above `fromPosition`
+    /// @return empty if `fromPosition` is not within the settled data
     public static Optional<SegmentRange> covering(
             LogSegment segment, int fromPosition, int toPosition) {
         var snapshot = segment.settledIndex();
@@ -58,12 +60,13 @@ public record SegmentRange(Entry from, Entry to) {
                 : Optional.empty();
     }
 
-    /// Length of its batches in bytes.
+    /// Returns the size of the range in bytes.
     public int sizeBytes() {
         return to.position() - from.position();
     }
 
-    /// Whether these bytes, from position to limit, are what was written.
+    /// Returns whether the bytes between the buffer's position and limit are exactly those that
+    /// were written to this range.
     public boolean isIntact(ByteBuffer bytes) {
         return isIntactFrom(Long.MIN_VALUE, bytes);
     }
@@ -74,7 +77,8 @@ public record SegmentRange(Entry from, Entry to) {
         return bytes.remaining() == sizeBytes() && matches(bytes.slice(), startOffset);
     }
 
-    /// Returns whether the index has the largest timestamp of `batches`, which are this part's.
+    /// Returns whether the index has the correct maximum timestamp for `batches`, the content of
+    /// this range.
     public boolean hasMaxTimestampOf(ByteBuffer batches) {
         long maxTimestampMs = from.maxTimestampMs();
         for (var batch : RecordBatches.in(batches)) {
@@ -83,16 +87,16 @@ public record SegmentRange(Entry from, Entry to) {
         return maxTimestampMs == to.maxTimestampMs();
     }
 
-    /// Whether the headers in these bytes are what was written: then so is each batch that fits its
-    /// own checksum, whatever lies around it. Otherwise an offset or an epoch may have changed,
-    /// which are in no batch's checksum.
+    /// Returns whether the batch headers in `bytes` match the chained checksum. If so, each batch
+    /// with a valid CRC is intact, even if others in the range are not. If not, an offset or a
+    /// leader epoch may be corrupt.
     boolean hasIntactHeaders(ByteBuffer bytes) {
         return matches(bytes, Long.MAX_VALUE);
     }
 
-    /// Whether another replica's copy is of the batches that are stored here, though the index does
-    /// not say so. That may be where a batch's own checksum was damaged when the index was made:
-    /// the copy has it whole then. All else that tells batches apart is the same.
+    /// Returns whether another replica's `copy` has the same batches as `stored`, apart from a few
+    /// flipped bits in their CRC fields. This identifies a correct copy that does not match the
+    /// index because the index was built from a corrupt CRC field.
     public boolean matchesExceptChecksums(ByteBuffer stored, ByteBuffer copy) {
         if (stored.remaining() != sizeBytes() || copy.remaining() != sizeBytes()) {
             return false;

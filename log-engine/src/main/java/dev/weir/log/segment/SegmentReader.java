@@ -15,42 +15,46 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Reads from one segment: small answers from a head's mapping, all others through the channel.
+/// Reads batches from one log segment and verifies them. Small reads of recent data come from the
+/// segment's memory mapping, and all other reads go through the file channel.
 ///
-/// What comes through the channel may be of any age and is checked before it is given out. So is
-/// everything that was not written just now, by checksums, offsets and epochs: all of a sealed
-/// segment, and of a head what was durable at the last checkpoint. The rest of a head comes as it
-/// is mapped: its pages are still the ones that were written, and a CRC over memory that the disk
-/// may fail to back would end the process. Most pages are read once: to map one costs more than to
-/// copy it, which is done for many by one system call (ADR 19).
+/// Everything that is read through the channel is checked against its CRC. Settled data, which is
+/// all of a sealed segment and the part of an active segment that was durable at the last
+/// checkpoint, is also checked against the index, which covers offsets and leader epochs. More
+/// recent data is served from the mapping unchecked: its pages are still the ones that were
+/// written, and computing a CRC over a mapped page that the disk fails to read would crash the
+/// process.
 ///
-/// **Threading:** any thread.
+/// Large reads are copied because most pages are read only once, and mapping a page costs more than
+/// copying it together with many others in one system call (ADR 19).
+///
+/// Thread-safe.
 public final class SegmentReader {
 
-    /// From this size on an answer is copied.
+    /// The size from which a read is copied instead of being served from the mapping.
     static final int MIN_COPY_BYTES = 64 * 1024;
 
     private SegmentReader() {}
 
-    /// What to read.
+    /// The parameters of a read.
     ///
-    /// @param offset where to begin
-    /// @param maxBytes most bytes, except for the first batch
-    /// @param endOffsetLimit no batch that reaches above it
+    /// @param offset an offset in the first batch to return
+    /// @param maxBytes the maximum number of bytes, except for the first batch
+    /// @param endOffsetLimit the exclusive limit that no returned batch extends beyond
     public record Request(long offset, int maxBytes, long endOffsetLimit) {}
 
-    /// A slice without batches.
+    /// Returns a slice without batches at `offset`.
     public static LogSlice emptySlice(long offset) {
         return BufferLogSlice.empty(offset);
     }
 
     private record Extent(int position, int bytes, long baseOffset, long nextOffset) {}
 
-    /// Reads what this process wrote not long ago, which is what is mapped: the kernel has it
-    /// still, as a rule, and nobody waits for the disk.
+    /// Reads from a segment that is mapped. Such data was recently written by this process and is
+    /// normally in the page cache, so this rarely blocks on disk I/O.
     ///
-    /// @return empty if nothing is mapped there. A slice without bytes if nothing lies between
-    ///   offset and limit
+    /// @return empty if the data is not mapped or the segment is corrupt; an empty slice if there
+    ///   are no batches between the offset and the limit
     public static Optional<LogSlice> readRecent(
             SegmentContext context, LogSegment segment, Request request) {
         if (segment.isCorrupt()) {
@@ -80,8 +84,8 @@ public final class SegmentReader {
             if (isLarge(segment, end, request) && context.buffers().hasCapacity()) {
                 return Optional.of(readChannel(context, segment, request));
             }
-            // A head may outgrow its mapping: then only what an index entry bounds is whole
-            // batches.
+            // An active segment can outgrow its mapping. Then read only up to the last mapped index
+            // entry, which is a batch boundary.
             var mapped =
                     region.sizeBytes() >= end
                             ? null
@@ -120,10 +124,10 @@ public final class SegmentReader {
                         >= MIN_COPY_BYTES;
     }
 
-    /// Reads through the channel. Waits for the disk.
+    /// Reads through the file channel. Blocks on disk I/O.
     ///
-    /// @return a slice without bytes if nothing lies between offset and limit
-    /// @throws LogException.CorruptLogException if the first stored batch is damaged
+    /// @return an empty slice if there are no batches between the offset and the limit
+    /// @throws LogException.CorruptLogException if the first batch is corrupt
     public static LogSlice readChannel(
             SegmentContext context, LogSegment segment, Request request) {
         if (settledIndexAt(segment, request.offset()) != null) {
@@ -162,7 +166,7 @@ public final class SegmentReader {
         }
     }
 
-    /// @return what was not written just now, if the offset is in it
+    /// Returns the index of the settled data if that contains `offset`, and otherwise `null`.
     private static LogSegment.@Nullable IndexSnapshot settledIndexAt(
             LogSegment segment, long offset) {
         var settled = segment.settledIndex();
@@ -171,10 +175,10 @@ public final class SegmentReader {
                 : null;
     }
 
-    /// Reads what was written once and lies still since. A little more is read than is asked for,
-    /// so that all of it can be compared with the index.
+    /// Reads settled data. The read is extended to index entries on both sides, so that it can be
+    /// verified against their checksums.
     ///
-    /// @param mapping holds what is given out, in place of a copy; `null`: a copy is given
+    /// @param mapping the mapping that backs the result, or `null` to return a copy
     private static LogSlice readSettled(
             SegmentContext context,
             LogSegment segment,
@@ -199,7 +203,7 @@ public final class SegmentReader {
             var valid = extent;
             if (!range.isIntact(buffer)) {
                 if (!snapshot.equals(segment.settledIndex())) {
-                    // It was cut meanwhile, and trimmed.
+                    // The segment was truncated and trimmed concurrently.
                     return readSettled(context, segment, request, headers, mapping);
                 }
                 segment.markCorrupt();
@@ -231,8 +235,8 @@ public final class SegmentReader {
         }
     }
 
-    /// What can be given out of a part that is not as it was written: the batches before the first
-    /// of which nobody can say that it is.
+    /// Returns the leading batches of `extent` that can be verified although the range is corrupt.
+    /// Throws if there are none.
     private static Extent verifiedPrefix(
             LogSegment segment,
             LogSegment.IndexSnapshot snapshot,
@@ -254,13 +258,13 @@ public final class SegmentReader {
         }
         if (end == extent.position()) {
             throw new LogException.CorruptLogException(
-                    segment.path(), end, "the batch that was written", "another");
+                    segment.path(), end, "an intact batch", "a checksum mismatch");
         }
         return new Extent(
                 extent.position(), end - extent.position(), extent.baseOffset(), nextOffset);
     }
 
-    /// @return position in the segment
+    /// Returns the position in the segment up to which the batch headers match the index.
     private static int verifiedHeadersEnd(
             LogSegment.IndexSnapshot snapshot, SegmentRange range, ByteBuffer bytes) {
         var from = range.from().position();
@@ -275,8 +279,8 @@ public final class SegmentReader {
         return at;
     }
 
-    /// The batches before the first damaged one: a reader gets those, and then an error that names
-    /// the batch at fault.
+    /// Returns the batches before the first corrupt one. The next read then fails with an error
+    /// that identifies the corrupt batch.
     private static Extent validPrefix(LogSegment segment, Extent extent, ByteBuffer bytes) {
         var nextOffset = extent.baseOffset();
         for (var at = 0; at < extent.bytes(); ) {
@@ -300,13 +304,13 @@ public final class SegmentReader {
                 : result.toString();
     }
 
-    /// Where reading goes on after a damaged batch. Waits for the disk.
+    /// Returns the offset at which reading can resume after a corrupt batch. Blocks on disk I/O.
     ///
-    /// Nothing is believed that the batch says of its offsets: the next one tells where it ends.
+    /// The corrupt batch's own offsets are not trusted; its end is taken from the next batch.
     ///
-    /// @param offset in the batch
-    /// @return first offset of the next batch, or, if this one's size is damaged too, of the next
-    ///   one that the index knows; the segment's end if there is none
+    /// @param offset an offset in the corrupt batch
+    /// @return the base offset of the next batch or, if the batch's length is also corrupt, of the
+    ///   next index entry; the segment's end offset if there is none
     public static long offsetAfterBatch(SegmentContext context, LogSegment segment, long offset) {
         var end = segment.sizeBytes();
         var index = segment.index().view();
@@ -318,7 +322,7 @@ public final class SegmentReader {
                 var batch = headers.at(position, end);
                 long baseOffset = batch.baseOffset();
                 int next = position + batch.sizeBytes();
-                // The damaged one itself may say that it begins further on: the next one does not.
+                // A corrupt base offset may be too high, so confirm it against the following batch.
                 if (baseOffset > offset
                         && (next >= end || headers.at(next, end).baseOffset() > baseOffset)) {
                     return baseOffset;
@@ -355,8 +359,8 @@ public final class SegmentReader {
         var nextOffset = batch.nextOffset();
         var position = start + batch.sizeBytes();
         var lastPosition = Math.min(end, start + (long) request.maxBytes());
-        // Whole index intervals need not be walked, but for the last: only a batch says where it
-        // ends, and in a compacted log that is not where the next one begins.
+        // Skip whole index intervals, except the last. Only a batch records its own end offset,
+        // which in a compacted log can differ from the next batch's base offset.
         var entry = index.entryBeforeFloor(request.endOffsetLimit(), lastPosition);
         if (entry.position() > position) {
             position = entry.position();
@@ -374,10 +378,11 @@ public final class SegmentReader {
         return new Extent(start, position - start, baseOffset, nextOffset);
     }
 
-    /// The first batch whose largest timestamp is at or above a time. May wait for the disk.
+    /// Finds the first batch whose maximum timestamp is at or above `timestampMs`. May block on
+    /// disk I/O.
     ///
-    /// @param fromOffset batches that end at or below it are passed over
-    /// @param endOffsetLimit exclusive; batches above it are not looked at
+    /// @param fromOffset batches that lie entirely below this offset are skipped
+    /// @param endOffsetLimit batches that extend beyond this exclusive limit are ignored
     public static Optional<TimestampedOffset> findTimestamp(
             SegmentContext context,
             LogSegment segment,
@@ -429,11 +434,10 @@ public final class SegmentReader {
         }
     }
 
-    /// Where a segment has to be cut so that nothing at or above an offset is left. Waits for the
-    /// disk.
+    /// Finds the point at which to truncate a segment so that no record at or above `offset`
+    /// remains. Blocks on disk I/O.
     ///
-    /// @return an entry whose offset is at most the one asked for: below it where that lies inside
-    ///   a batch
+    /// @return the new end of the segment; its offset is below `offset` if that lies inside a batch
     public static SegmentIndex.Entry findTruncationPoint(
             SegmentContext context, LogSegment segment, long offset) {
         var end = segment.sizeBytes();
@@ -452,15 +456,16 @@ public final class SegmentReader {
                 long batchTimestampMs = batch.maxTimestampMs();
                 int following = position + batch.sizeBytes();
                 if (baseOffset < offset && nextOffset > offset) {
-                    // A corrupt last offset delta must not cost a batch below the truncation
-                    // offset.
+                    // Use the next batch's base offset, so that a corrupt last offset delta cannot
+                    // remove a batch below the truncation offset.
                     nextOffset =
                             following < end
                                     ? headers.framedAt(following, end).baseOffset()
                                     : segment.endOffset();
                 }
                 if (baseOffset >= offset || nextOffset > offset) {
-                    // An empty rest would end in a hole that a compaction left.
+                    // If no batch remains, use the base offset. Otherwise the log would end in a
+                    // gap that compaction left.
                     var endOffset =
                             position == 0 ? segment.baseOffset() : Math.min(offset, baseOffset);
                     return new SegmentIndex.Entry(endOffset, position, maxTimestampMs, chain);
@@ -473,11 +478,11 @@ public final class SegmentReader {
         return new SegmentIndex.Entry(offset, position, maxTimestampMs, chain);
     }
 
-    /// Passes every batch header from an offset on to `visitor`, in order. Skips a batch whose last
-    /// offset is corrupt, and marks the segment as damaged. Blocks on I/O.
+    /// Passes every batch header from an offset onward to `visitor`, in order. Skips a batch whose
+    /// last offset is corrupt, and marks the segment as corrupt. Blocks on I/O.
     ///
-    /// @param fromOffset batches that end at or below it are passed over
-    /// @param endOffset stops before the first batch that reaches above it
+    /// @param fromOffset batches that lie entirely below this offset are skipped
+    /// @param endOffset iteration stops before the first batch that extends beyond this offset
     public static void forEachHeader(
             SegmentContext context,
             LogSegment segment,

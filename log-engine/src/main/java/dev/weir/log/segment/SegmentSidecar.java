@@ -15,20 +15,22 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The open sidecar of a segment. Layout: [SidecarContent].
+/// Reads and writes a segment's sidecar: the append-only file next to its `.log` file that stores
+/// the segment's identity, index entries and end. It takes the place of Kafka's `.index` and
+/// `.timeindex` files. [SidecarContent] defines the layout.
 ///
-/// **Threading:** any thread; a flush writes entries while the log's writer may cut.
+/// Thread-safe: a flush can write entries while the log's writer truncates the segment.
 public final class SegmentSidecar implements AutoCloseable {
 
     private final Disk disk;
     private final Path path;
     private final SegmentIdentity identity;
     private final ReentrantLock lock = new ReentrantLock();
-    // Opened when needed: most sealed segments' sidecars are only read once.
+    // Opened lazily, because the sidecars of most sealed segments are read only once.
     private @Nullable DiskFile file;
     private int entriesWritten;
     private boolean ended;
-    private volatile boolean retired; // written under lock
+    private volatile boolean retired; // Written under lock.
 
     private SegmentSidecar(
             Disk disk, Path path, SegmentIdentity identity, @Nullable DiskFile file) {
@@ -38,8 +40,8 @@ public final class SegmentSidecar implements AutoCloseable {
         this.file = file;
     }
 
-    /// Makes a new sidecar that holds its header. Not durable on return. When it throws, no file of
-    /// this name is left that a later call would meet.
+    /// Creates a sidecar that contains only its header. Not durable on return. After a retriable
+    /// error, no file remains that would make the retry fail.
     public static SegmentSidecar create(Disk disk, Path path, SegmentIdentity identity) {
         var file = disk.create(path);
         try {
@@ -55,12 +57,13 @@ public final class SegmentSidecar implements AutoCloseable {
         return new SegmentSidecar(disk, path, identity, file);
     }
 
-    /// One whose content was read, to be appended to.
+    /// Returns a handle for appending to an existing sidecar.
     ///
-    /// @param content whole: behind it nothing may lie, because no position is written twice
+    /// @param content the file's content, which must be intact, because no position is written
+    ///   twice
     public static SegmentSidecar of(Disk disk, Path path, SidecarContent content) {
         if (!content.isIntact()) {
-            throw new IllegalArgumentException("damaged: " + path);
+            throw new IllegalArgumentException("cannot append to the corrupt sidecar " + path);
         }
         var sidecar = new SegmentSidecar(disk, path, content.identity(), null);
         sidecar.entriesWritten = content.entries().size();
@@ -68,9 +71,9 @@ public final class SegmentSidecar implements AutoCloseable {
         return sidecar;
     }
 
-    /// Reads a sidecar.
+    /// Reads a sidecar file.
     ///
-    /// @return empty if its header is damaged
+    /// @return empty if its header is corrupt
     public static Optional<SidecarContent> read(Disk disk, Path path) {
         try (var file = disk.open(path)) {
             var bytes =
@@ -81,16 +84,16 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// Whose segment it belongs to.
+    /// Returns the identity of the segment.
     public SegmentIdentity identity() {
         return identity;
     }
 
-    /// Writes those entries of a view that are not written yet. Not durable on return.
+    /// Appends the entries of `view` that have not been written yet. Not durable on return.
     public void writeEntries(SegmentIndex.View view) {
         lock.lock();
         try {
-            // The view's first entry is the beginning, which is in the header.
+            // The view's first entry is the start of the segment, which the header implies.
             var pending = view.count() - 1 - entriesWritten;
             if (ended || pending <= 0) {
                 return;
@@ -107,7 +110,7 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// How many entries of a view are not written yet.
+    /// Returns the number of entries of `view` that have not been written yet.
     public int pendingEntries(SegmentIndex.View view) {
         lock.lock();
         try {
@@ -117,12 +120,12 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// Writes that the segment is whole and ends here. Not durable on return.
+    /// Records that the segment is sealed and ends at `end`. Not durable on return.
     public void seal(Entry end) {
         writeEnd(SidecarContent.SEALED, end);
     }
 
-    /// Writes that only the batches up to here are valid. Not durable on return.
+    /// Records that the segment was truncated to `end`. Not durable on return.
     public void writeTruncation(Entry end) {
         writeEnd(SidecarContent.TRUNCATED, end);
     }
@@ -131,7 +134,7 @@ public final class SegmentSidecar implements AutoCloseable {
         lock.lock();
         try {
             if (ended && kind == SidecarContent.SEALED) {
-                return; // A cut that came first says more.
+                return; // An earlier truncation takes precedence.
             }
             var bytes = ByteBuffer.allocate(SidecarContent.RECORD_BYTES);
             SidecarContent.encodeRecord(bytes, kind, end, identity.nonce());
@@ -142,7 +145,8 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// Says something else of the same batches from now on, and where they end. Durable on return.
+    /// Rewrites the sidecar with corrected entries and a corrected end for the same batches.
+    /// Durable on return.
     void replaceWith(List<Entry> entries, Entry end) {
         lock.lock();
         try {
@@ -158,12 +162,12 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// On return all that was written before is on stable storage.
+    /// Makes all previous writes durable.
     public void flush() {
         openFile().ifPresent(DiskFile::flush);
     }
 
-    /// Closes the file, which must be flushed. A later write opens it again.
+    /// Closes the file, which must have been flushed. A later write reopens it.
     @Override
     public void close() {
         lock.lock();
@@ -177,8 +181,8 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// Says that the segment is no longer part of the log. A flush that was begun before may still
-    /// come: it must not open the file again, because the name may be another segment's by then.
+    /// Marks the segment as removed from the log. A flush that began earlier may still run, and
+    /// must not reopen the file, because another segment may use its name by then.
     public void retire() {
         lock.lock();
         try {
@@ -188,7 +192,7 @@ public final class SegmentSidecar implements AutoCloseable {
         }
     }
 
-    /// Whether [#retire] has been called.
+    /// Returns whether [#retire] has been called.
     boolean isRetired() {
         return retired;
     }
@@ -209,9 +213,10 @@ public final class SegmentSidecar implements AutoCloseable {
         openFile().ifPresent(target -> target.write(target.sizeBytes(), bytes));
     }
 
-    /// Writes a whole new sidecar over whatever is there. Durable, name included, on return.
+    /// Atomically writes a complete sidecar for a sealed segment, replacing any existing file.
+    /// Durable on return, including the directory entry.
     ///
-    /// @param entries rising
+    /// @param entries the index entries, by ascending position
     public static SegmentSidecar replace(
             Disk disk, Path path, SegmentIdentity identity, List<Entry> entries, Entry end) {
         var tmp = path.resolveSibling(path.getFileName() + ".tmp");

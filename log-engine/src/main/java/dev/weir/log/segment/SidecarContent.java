@@ -12,39 +12,41 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/// The bytes of a sidecar, written and read.
+/// The decoded content of a sidecar, the file next to each segment that stores the segment's
+/// identity, index entries and end. This class also defines the file format.
 ///
-/// Big-endian; positions and sizes in bytes. A header, then records, only ever appended.
+/// The file is a header followed by fixed-size records, which are only appended. All fields are
+/// big-endian; positions and sizes are in bytes.
 ///
 /// | at | size | header field | note |
 /// |---:|-----:|---|---|
 /// | 0 | 4 | magic | `WSID` |
 /// | 4 | 4 | version | 1 |
-/// | 8 | 16 | topic id | |
+/// | 8 | 16 | topic ID | |
 /// | 24 | 4 | partition | |
-/// | 28 | 16 | directory id | |
-/// | 44 | 8 | nonce | random, one a segment life |
+/// | 28 | 16 | directory ID | |
+/// | 44 | 8 | nonce | random; see [SegmentIdentity] |
 /// | 52 | 8 | base offset | |
-/// | 60 | 4 | CRC | CRC-32C of bytes 0 to 60 |
+/// | 60 | 4 | CRC | CRC-32C of the first 60 bytes |
 ///
 /// | at | size | record field | note |
 /// |---:|-----:|---|---|
-/// | 0 | 4 | kind | 1 entry, 2 sealed, 3 cut |
-/// | 4 | 8 | offset | entry: base offset of the batch at `position`; else: end offset, exclusive |
-/// | 12 | 4 | position | entry: where the batch begins; else: length of the valid batches |
-/// | 16 | 8 | largest timestamp | of the batches before `position`; -1 for none |
+/// | 0 | 4 | kind | 1 index entry, 2 sealed, 3 truncated |
+/// | 4 | 8 | offset | entry: base offset of the batch at `position`; otherwise: end offset, exclusive |
+/// | 12 | 4 | position | entry: start of the batch; otherwise: size of the valid batches |
+/// | 16 | 8 | maximum timestamp | of the batches before `position`; -1 if there is none |
 /// | 24 | 4 | chain | [ChainedChecksum] of the batches before `position` |
-/// | 28 | 4 | CRC | CRC-32C of the nonce and bytes 0 to 28 |
+/// | 28 | 4 | CRC | CRC-32C of the nonce and the first 28 bytes |
 ///
-/// The last `sealed` or `cut` record ends the segment: batches at or above it are not part of it,
-/// nor are entries above it. Reading stops at the first record whose CRC is wrong.
+/// The last sealed or truncated record defines the end of the segment; batches and entries beyond
+/// it are ignored. Reading stops at the first record with a wrong CRC.
 ///
-/// @param identity from the header
-/// @param entries rising
-/// @param end what the last `sealed` or `cut` record says; null for a head
-/// @param isSealed whether a `sealed` record is there: it is written once all batches of the
-///   segment are on stable storage
-/// @param isIntact whether all bytes were understood
+/// @param identity the identity in the header
+/// @param entries the index entries, by ascending position
+/// @param end the last sealed or truncated record, or `null` for an active segment
+/// @param isSealed whether there is a sealed record, which is written only after all batches of the
+///   segment are durable
+/// @param isIntact whether the whole file was decoded successfully
 public record SidecarContent(
         SegmentIdentity identity,
         List<Entry> entries,
@@ -59,7 +61,7 @@ public record SidecarContent(
     static final int SEALED = 2;
     static final int TRUNCATED = 3;
 
-    /// Largest sidecar read; bounds what a file's size may ask for.
+    /// The maximum number of bytes read from a sidecar, which bounds the memory allocated for it.
     static final int MAX_SIZE_BYTES = 256 << 20;
 
     private static final int MAGIC = 0x57534944;
@@ -67,7 +69,7 @@ public record SidecarContent(
     private static final int HEADER_CRC_OFFSET = HEADER_BYTES - Integer.BYTES;
     private static final int RECORD_CRC_OFFSET = RECORD_BYTES - Integer.BYTES;
 
-    /// Takes a copy.
+    /// Copies the list.
     public SidecarContent {
         entries = List.copyOf(entries);
     }
@@ -91,9 +93,9 @@ public record SidecarContent(
         target.putInt(recordCrc(target, at, nonce));
     }
 
-    /// Reads a sidecar's bytes, from index 0 to the limit.
+    /// Decodes a sidecar from index 0 to the limit of `bytes`.
     ///
-    /// @return empty if the header is not one
+    /// @return empty if the header is invalid
     public static Optional<SidecarContent> decode(ByteBuffer bytes) {
         if (bytes.limit() < HEADER_BYTES
                 || bytes.getInt(0) != MAGIC

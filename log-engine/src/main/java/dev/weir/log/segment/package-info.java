@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/// One segment of a log: its file, its sidecar, its index, its mapping, the space ahead of its
-/// head.
+/// Log segments: their files, indexes, memory mappings and preallocated space.
 ///
-/// Segments are owned by their log's writer; readers see published bounds and hold references. The
-/// package must not know partitions' logs as a whole: no offsets across segments, no truncation, no
-/// recovery decisions.
+/// A [LogSegment] has a `.log` file of batches and a sidecar file ([SegmentSidecar]) that stores
+/// its identity, its [SegmentIndex] and its end. [SegmentReader] reads and verifies batches,
+/// [PartitionFiles] manages the files of a partition, and [SegmentContext] holds the resources that
+/// the segments of a data directory share.
+///
+/// The log's writer owns its segments. Readers hold references and see only published sizes and
+/// offsets. This package must not contain logic for a log as a whole, such as offsets across
+/// segments or truncation and recovery decisions.
 @NullMarked
 package dev.weir.log.segment;
 

@@ -15,6 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashSet;
 
+/// Tests that a [CheckpointFile] is replaced atomically and durably, and that corruption is
+/// detected.
 class CheckpointFileTest {
 
     private static final Path HOME = Path.of("/log");

@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
+/// Tests the state files of a data directory: offset checkpoints, the directory identity and the
+/// running marker.
 class DirectoryCheckpointFilesTest {
 
     private static final Path HOME = Path.of("/log");

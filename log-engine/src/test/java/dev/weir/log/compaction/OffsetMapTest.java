@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Random;
 
+/// Tests the lookups and the capacity limit of [OffsetMap].
 class OffsetMapTest {
 
     private static ByteBuffer key(int number) {

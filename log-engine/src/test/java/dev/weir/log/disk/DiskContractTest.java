@@ -19,7 +19,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/// What every [Disk] does, whichever one it is. Durability has its own test, on the simulated disk.
+/// Tests the behavior that all [Disk] implementations share. Durability is tested separately, on
+/// the simulated disk.
 @ParameterizedClass
 @EnumSource(DiskContractTest.Kind.class)
 class DiskContractTest {

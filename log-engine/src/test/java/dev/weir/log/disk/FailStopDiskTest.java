@@ -16,6 +16,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 
+/// Tests that a [FailStopDisk] rejects all changes after its first I/O error but still serves
+/// reads.
 class FailStopDiskTest {
 
     private static final Path HOME = Path.of("/log");

@@ -12,6 +12,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
+/// Tests how [IoExceptionMapper] classifies a lack of file descriptors or memory.
 class IoExceptionMapperTest {
 
     private static final Path FILE = Path.of("/data/f");

@@ -12,6 +12,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+/// Tests the advice that [PermissionDiagnostics] gives when access to a file is denied.
 class PermissionDiagnosticsTest {
 
     @TempDir private Path directory;

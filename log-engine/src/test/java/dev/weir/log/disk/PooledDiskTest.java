@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests how a [PooledDisk] evicts, flushes and reopens files to stay within its limit on open
+/// files.
 class PooledDiskTest {
 
     private static final int MAX_OPEN_FILES = 3;

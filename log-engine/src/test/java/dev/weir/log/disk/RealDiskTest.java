@@ -13,10 +13,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// What only a real file system can show.
+/// Tests behavior of [RealDisk] that depends on the operating system.
 class RealDiskTest {
 
-    /// A device of the kernel that is always full.
+    /// A device on which every write fails with ENOSPC.
     private static final Path FULL = Path.of("/dev/full");
 
     @TempDir Path home;

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
+/// Tests that a [ReservedSpaceDisk] keeps segment files out of the reserved space and lets other
+/// files use it.
 class ReservedSpaceDiskTest {
 
     private static final Path HOME = Path.of("/log");
@@ -79,7 +81,7 @@ class ReservedSpaceDiskTest {
         var second = disk.create(HOME.resolve("1.log"));
         assertThatThrownBy(() -> second.allocate(0, STEP))
                 .isInstanceOf(LogException.DiskFullException.class)
-                .hasMessageContaining("MiB of the disk would stay free");
+                .hasMessageContaining("MiB must stay free");
 
         first.trimTo(CAPACITY - RESERVED - STEP);
 

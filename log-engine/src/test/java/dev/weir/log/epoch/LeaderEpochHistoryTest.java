@@ -13,11 +13,12 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
+/// Tests lookups, assignment, truncation and encoding of a [LeaderEpochHistory].
 class LeaderEpochHistoryTest {
 
     private static final long LOG_END = 100;
 
-    /// Epochs 2, 5 and 9 wrote 10..20, 20..50 and 50..100.
+    /// Epochs 2, 5 and 9 start at offsets 10, 20 and 50.
     private final LeaderEpochHistory history = history(2, 10, 5, 20, 9, 50);
 
     @Test

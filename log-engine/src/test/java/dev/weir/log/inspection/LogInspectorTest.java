@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests what [LogInspector] reports for healthy, truncated and corrupt logs.
 class LogInspectorTest {
 
     private static final Path DATA = Path.of("/data");
@@ -130,7 +131,8 @@ class LogInspectorTest {
 
         assertThat(inspect(DIRECTORY).batches()).isEqualTo(5);
         assertThat(visitor.problems).isEmpty();
-        assertThat(visitor.notes).anyMatch(note -> note.contains("bytes above the end"));
+        assertThat(visitor.notes)
+                .anyMatch(note -> note.contains("bytes after the end of the segment"));
     }
 
     @Test
@@ -145,7 +147,7 @@ class LogInspectorTest {
     @Test
     void detectsCorruptEpochOutsideBatchCrc() {
         log.close();
-        // The byte before the end of the first batch's leader epoch.
+        // Corrupt the second-to-last byte of the first batch's leader epoch.
         flip(14);
 
         assertThat(inspect(DIRECTORY).problems()).isPositive();
@@ -160,7 +162,8 @@ class LogInspectorTest {
         inspect(DIRECTORY);
 
         assertThat(visitor.problems).anyMatch(problem -> problem.contains("no sidecar"));
-        assertThat(visitor.problems).anyMatch(problem -> problem.contains("the one below ends at"));
+        assertThat(visitor.problems)
+                .anyMatch(problem -> problem.contains("the previous segment ends at offset"));
     }
 
     @Test

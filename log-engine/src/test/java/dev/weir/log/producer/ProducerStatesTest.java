@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;
 
+/// Tests sequence checks, expiry, eviction, truncation and snapshots of [ProducerStates].
 class ProducerStatesTest {
 
     private static final long PRODUCER = 7;

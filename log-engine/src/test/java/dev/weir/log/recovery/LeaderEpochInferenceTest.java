@@ -12,31 +12,33 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 
+/// Tests inferring the original leader epoch of a batch from the neighboring batches and the epoch
+/// history.
 class LeaderEpochInferenceTest {
 
     @ParameterizedTest
     @CsvSource(
             nullValues = "-",
             value = {
-                // seen, at least, exact, behind, written
+                // storedEpoch, minEpoch, isExact, following epochs, original epoch
                 "3, 3, false, '3 3', 3",
                 "7, 3, false, '7 9', 7",
                 "7, 3, false, '', 7",
-                // Raised: two that follow say less.
+                // The epoch was raised: two later batches have lower epochs.
                 "7, 3, false, '3 3', 3",
                 "1073741827, 3, false, '3 4', 3",
-                // Either this one or the next may have changed.
+                // Either this batch or the next one may be corrupt.
                 "7, 3, false, '3', -",
                 "7, 3, false, '3 7', -",
-                // Lowered: the ones around it say what it was.
+                // The epoch was lowered: the neighboring batches determine it.
                 "1, 3, false, '3', 3",
                 "1, 3, false, '3 3', 3",
-                // It may have been a new epoch's only batch.
+                // The batch may have been the only one of a new epoch.
                 "1, 3, false, '', -",
                 "0, 1, false, '4 4', -",
-                // More than a bit differs.
+                // More than one bit differs.
                 "12, 3, false, '3 3', -",
-                // The history knows.
+                // The epoch history has the exact value.
                 "7, 3, true, '', 3",
                 "7, 3, true, '7 7', 3",
                 "1, 3, true, '', 3",
@@ -54,7 +56,7 @@ class LeaderEpochInferenceTest {
                 .isEqualTo(original == null ? OptionalInt.empty() : OptionalInt.of(original));
     }
 
-    /// All logs of five batches in epochs 0 to 4, the history knowing nothing.
+    /// Covers all logs of five batches in epochs 0 to 4, without an epoch history.
     @Test
     void neverInfersWrongEpochAfterSingleBitFlip() {
         for (var log : logs(new ArrayList<>(), 5)) {
@@ -79,7 +81,7 @@ class LeaderEpochInferenceTest {
             }
             before = original.getAsInt();
             if (before != log.get(i)) {
-                // Nobody can tell: the epochs rise as they were read.
+                // The flip is undetectable, because the stored epochs are still in order.
                 assertThat(before).as("%s read as %s", log, read).isEqualTo(read.get(i));
                 assertThat(read).isSorted();
             }

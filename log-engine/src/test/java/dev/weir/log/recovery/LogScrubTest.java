@@ -28,7 +28,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Sealed segments whose bytes change under the log, with a whole copy of it elsewhere.
+/// Corrupts segments on a simulated disk and checks that reads and the scrubber detect the
+/// corruption, and that the scrubber repairs it from an intact replica.
 class LogScrubTest {
 
     private static final Path DIRECTORY = Path.of("/data");
@@ -60,7 +61,8 @@ class LogScrubTest {
             var segment = segment(corrupt, random);
             var description = flip(corrupt, segment, random);
             if (flip % 2 == 0) {
-                // One may hide the other: offsets and epochs are in no batch's checksum.
+                // One flip could mask another, because the batch CRC does not cover offsets and
+                // epochs.
                 description += ", " + flip(corrupt, segment, random);
             }
             try (var directory = fixture.on(corrupt).open();
@@ -224,7 +226,7 @@ class LogScrubTest {
         LogFixture.flush(log);
     }
 
-    /// A head that is durable, of a process that was killed.
+    /// Returns a disk with a durable active segment, as a killed process leaves it.
     private SimulatedDisk diskAfterProcessCrash() {
         var liveDisk = new SimulatedDisk();
         try (var directory = LogFixture.formatted(liveDisk, DIRECTORY).open();
@@ -275,7 +277,7 @@ class LogScrubTest {
                     assertThat(scrubAll(log, repairReaderOf(copy)).repairedRanges()).isEqualTo(1);
                     assertThat(LogFixture.batches(log, 0, 1_000)).isEqualTo(batches);
                 }
-                // The next process knows it as well, and needs no copy.
+                // The repair persists across a restart, so no replica is needed again.
                 try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
                     assertThat(scrubAll(log, LogScrub.RepairReader.NONE).corruptRanges()).isZero();
@@ -382,7 +384,7 @@ class LogScrubTest {
     private static List<ByteBuffer> batchesAt(PartitionLog log, long offset) {
         if (!(log.read(offset, 1_000, log.logEndOffset(), true)
                 instanceof ReadResult.Batches(var slice))) {
-            throw new AssertionError("nothing at " + offset);
+            throw new AssertionError("no records at offset " + offset);
         }
         assertThat(slice.sizeBytes()).isPositive();
         var batches = new ArrayList<ByteBuffer>();
@@ -428,7 +430,7 @@ class LogScrubTest {
 
     private Path segment(Disk source, SplittableRandom random) {
         var all = allSegments(source);
-        // The last one is read by the recovery, which may refuse it.
+        // Skip the last segment: recovery scans it and may reject the log.
         return all.get(random.nextInt(all.size() - 1));
     }
 

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 
+/// Checks the decision table of [SegmentRecoveryPolicy] against every combination of scan results.
 class SegmentRecoveryPolicyTest {
 
     @Test
@@ -41,10 +42,10 @@ class SegmentRecoveryPolicyTest {
     @Test
     void neverDiscardsDurableData() {
         for (var facts : allFacts()) {
-            if (facts.durable() && facts.content() != ContentState.WHOLE) {
+            if (facts.durable() && facts.content() != ContentState.INTACT) {
                 assertThat(SegmentRecoveryPolicy.decide(facts).action())
                         .as("%s", facts)
-                        .isEqualTo(Action.REFUSE);
+                        .isEqualTo(Action.FAIL);
             }
         }
     }
@@ -55,7 +56,7 @@ class SegmentRecoveryPolicyTest {
             if (facts.gap() == Gap.UNEXPLAINED) {
                 assertThat(SegmentRecoveryPolicy.decide(facts).action())
                         .as("%s", facts)
-                        .isIn(Action.DROP, Action.REFUSE);
+                        .isIn(Action.DROP, Action.FAIL);
             }
         }
     }
@@ -66,35 +67,35 @@ class SegmentRecoveryPolicyTest {
             if (facts.empty()) {
                 assertThat(SegmentRecoveryPolicy.decide(facts).action())
                         .as("%s", facts)
-                        .isIn(Action.DROP, Action.REFUSE);
+                        .isIn(Action.DROP, Action.FAIL);
             }
         }
     }
 
     @ParameterizedTest
     @CsvSource({
-        // gap, sidecar, content, durable, empty, row, action
-        "NONE, ENDED, WHOLE, false, false, WHOLE_ENDED, KEEP",
-        "NONE, OPEN, WHOLE, false, false, WHOLE_HEAD, SEAL",
-        "NONE, MISSING, WHOLE, true, false, WHOLE_SIDECAR_REBUILT, SEAL",
-        "NONE, UNREADABLE, WHOLE, true, false, WHOLE_SIDECAR_REBUILT, SEAL",
-        "NONE, STALE, WHOLE, false, false, WHOLE_SIDECAR_REBUILT, SEAL",
-        "NONE, FOREIGN, WHOLE, false, false, FOREIGN_SIDECAR, REFUSE",
-        "NONE, FOREIGN, TORN, false, true, FOREIGN_SIDECAR, REFUSE",
-        "UNEXPLAINED, ENDED, WHOLE, true, false, DURABLE_SEGMENT_MISSING, REFUSE",
-        "UNEXPLAINED, OPEN, WHOLE, false, false, LOST_TAIL_BELOW, DROP",
-        "NONE, OPEN, WHOLE, false, true, NEVER_WRITTEN, DROP",
-        "NONE, OPEN, BAD_CRC, true, false, DURABLE_BYTES_DAMAGED, REFUSE",
-        "NONE, ENDED, ENDS_EARLY, true, false, DURABLE_BYTES_DAMAGED, REFUSE",
+        // gap, sidecar, content, durable, empty, rule, action
+        "NONE, ENDED, INTACT, false, false, INTACT_SEALED, KEEP",
+        "NONE, OPEN, INTACT, false, false, INTACT_ACTIVE, SEAL",
+        "NONE, MISSING, INTACT, true, false, INTACT_SIDECAR_REBUILT, SEAL",
+        "NONE, UNREADABLE, INTACT, true, false, INTACT_SIDECAR_REBUILT, SEAL",
+        "NONE, STALE, INTACT, false, false, INTACT_SIDECAR_REBUILT, SEAL",
+        "NONE, FOREIGN, INTACT, false, false, FOREIGN_SIDECAR, FAIL",
+        "NONE, FOREIGN, TORN, false, true, FOREIGN_SIDECAR, FAIL",
+        "UNEXPLAINED, ENDED, INTACT, true, false, DURABLE_SEGMENT_MISSING, FAIL",
+        "UNEXPLAINED, OPEN, INTACT, false, false, LOST_TAIL_BELOW, DROP",
+        "NONE, OPEN, INTACT, false, true, NEVER_WRITTEN, DROP",
+        "NONE, OPEN, BAD_CRC, true, false, DURABLE_BYTES_CORRUPT, FAIL",
+        "NONE, ENDED, ENDS_EARLY, true, false, DURABLE_BYTES_CORRUPT, FAIL",
         "NONE, OPEN, TORN, false, true, NOTHING_VALID, DROP",
-        "NONE, ENDED, ENDS_EARLY, false, false, CUT_LOST_TAIL, CUT",
-        "NONE, OPEN, TORN, false, false, CUT_TORN_TAIL, CUT",
-        "NONE, OPEN, BAD_CRC, false, false, CUT_BAD_CRC, CUT",
-        "NONE, MISSING, OFFSET_FALLS, false, false, CUT_OFFSET_FALLS, CUT",
-        "NONE, OPEN, EPOCH_UNCERTAIN, false, false, EPOCH_UNCERTAIN, REFUSE",
-        "NONE, OPEN, EPOCH_UNCERTAIN, false, true, EPOCH_UNCERTAIN, REFUSE",
-        "NONE, OPEN, EPOCH_UNCERTAIN, true, false, DURABLE_BYTES_DAMAGED, REFUSE",
-        "NONE, OPEN, NOT_AS_WRITTEN, false, false, CUT_NOT_AS_WRITTEN, CUT",
+        "NONE, ENDED, ENDS_EARLY, false, false, TRUNCATE_LOST_TAIL, TRUNCATE",
+        "NONE, OPEN, TORN, false, false, TRUNCATE_TORN_TAIL, TRUNCATE",
+        "NONE, OPEN, BAD_CRC, false, false, TRUNCATE_BAD_CRC, TRUNCATE",
+        "NONE, MISSING, OFFSET_DECREASED, false, false, TRUNCATE_OFFSET_DECREASED, TRUNCATE",
+        "NONE, OPEN, EPOCH_UNCERTAIN, false, false, EPOCH_UNCERTAIN, FAIL",
+        "NONE, OPEN, EPOCH_UNCERTAIN, false, true, EPOCH_UNCERTAIN, FAIL",
+        "NONE, OPEN, EPOCH_UNCERTAIN, true, false, DURABLE_BYTES_CORRUPT, FAIL",
+        "NONE, OPEN, NOT_AS_WRITTEN, false, false, TRUNCATE_CHECKSUM_MISMATCH, TRUNCATE",
     })
     void selectsExpectedRuleAndAction(
             Gap gap,

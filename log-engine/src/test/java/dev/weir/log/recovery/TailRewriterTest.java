@@ -25,9 +25,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Every flush of batches and sidecars failed above the recovery point, so that the system takes
-/// their pages for clean, and an operator cleared that: what the next process keeps is on stable
-/// storage when its log is open, wherever power is lost before and after.
+/// Tests recovery after failed flushes, which leave the pages above the recovery point marked clean
+/// in the page cache although they never reached the disk.
+///
+/// After an operator removes the failure marker, all records that recovery keeps must be on stable
+/// storage once the log is open, even if power is lost during or after recovery.
 class TailRewriterTest {
 
     private static final Path DIRECTORY = Path.of("/data");
@@ -37,9 +39,10 @@ class TailRewriterTest {
     private LogFixture fixture = LogFixture.formatted(disk, DIRECTORY);
     private List<ByteBuffer> written = List.of();
 
-    /// Ninety records in several segments, durable up to an offset, everything else in memory only.
+    /// Writes ninety records in several segments, of which only the first `durableCount` reach the
+    /// disk, then removes the failure marker and restarts.
     ///
-    /// @param firstFailing what the first file whose flush fails is called at its end
+    /// @param firstFailing the name suffix of the first file whose flush fails
     private void failAndClear(int durableCount, String firstFailing) {
         var directory = fixture.open();
         var log = LogFixture.log(directory);
@@ -121,7 +124,7 @@ class TailRewriterTest {
                             .as("the process died after %s", operation)
                             .isEqualTo(written);
                     assertThat(content(open(afterPowerLoss(died), RecoveryMode.KEEP_ALL)))
-                            .as("and power was lost later", operation)
+                            .as("the process died after %s, and power was lost later", operation)
                             .isEqualTo(written);
                     for (var policy :
                             List.of(

@@ -7,9 +7,10 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Locale;
 
+/// Tests the formatting and parsing of segment file names.
 class SegmentFileNamesTest {
 
-    /// Where `%d` writes other digits, a log would not find its files again.
+    /// In a locale where `%d` produces non-ASCII digits, a log must still find its files.
     @Test
     void nameIsIndependentOfLocale() {
         var usual = Locale.getDefault();

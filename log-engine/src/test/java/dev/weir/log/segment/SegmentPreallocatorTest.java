@@ -17,6 +17,8 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests how a [SegmentPreallocator] grows a file, with its background tasks run explicitly by the
+/// test.
 class SegmentPreallocatorTest {
 
     private static final int LIMIT = 100_000;

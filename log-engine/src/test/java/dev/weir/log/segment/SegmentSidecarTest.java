@@ -15,6 +15,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests the binary format of a [SegmentSidecar] and the decoding of corrupt or partially written
+/// files.
 class SegmentSidecarTest {
 
     private static final Path PATH = Path.of("/d/s");

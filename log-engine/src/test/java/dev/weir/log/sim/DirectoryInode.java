@@ -3,13 +3,13 @@ package dev.weir.log.sim;
 
 import java.util.TreeMap;
 
-/// The names of one simulated directory: what is seen, and what stable storage has.
+/// A simulated directory, with its visible entries and the entries that are on stable storage.
 final class DirectoryInode implements Inode {
 
     final TreeMap<String, Inode> entries = new TreeMap<>();
     final TreeMap<String, Inode> durable = new TreeMap<>();
 
-    /// Shows what is durable, and nothing else.
+    /// Replaces the visible entries with the durable ones.
     void publish() {
         entries.clear();
         entries.putAll(durable);

@@ -3,16 +3,16 @@ package dev.weir.log.sim;
 
 import java.nio.file.Path;
 
-/// One call that changed a simulated disk, or made a change durable.
+/// One call that changed a [SimulatedDisk] or made a change durable.
 ///
-/// @param number from 1, in order of calls
-/// @param kind what was called
-/// @param path the file or directory; of a rename the old name
-/// @param position first byte concerned; 0 where that means nothing
-/// @param bytes how many bytes; 0 where that means nothing
+/// @param number the sequence number of the call, starting at 1
+/// @param kind the type of operation
+/// @param path the file or directory; for a rename, the old name
+/// @param position the first byte affected, or 0 if not applicable
+/// @param bytes the number of bytes affected, or 0 if not applicable
 public record DiskOperation(long number, Kind kind, Path path, long position, long bytes) {
 
-    /// The calls that are counted. Reads are not.
+    /// The types of counted operations. Reads are not counted.
     public enum Kind {
         CREATE,
         ALLOCATE,

@@ -8,36 +8,36 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// The bytes of one simulated file: what readers see, and what stable storage has.
+/// The contents of a simulated file, both in the page cache and on stable storage.
 ///
-/// Arrays are shared between a disk and its crashed copies until one of them writes.
+/// A disk and its crashed copies share the byte arrays, which are copied on write.
 final class FileInode implements Inode {
 
-    /// Smallest unit that a power loss keeps or drops as a whole, in bytes.
+    /// The unit that a power loss keeps or drops atomically, in bytes.
     private static final int SECTOR = 512;
 
     private static final byte[] EMPTY = {};
 
-    /// What readers see; bytes at and above `size` are zeros.
+    /// The contents visible to readers. Bytes from `size` on are zero.
     private byte[] cache = EMPTY;
 
     private boolean cacheShared = true;
     private int size;
 
-    /// What stable storage has; bytes at and above `durableSize` are zeros, but for sectors that
-    /// were flushed or misdirected there.
+    /// The contents on stable storage. Bytes from `durableSize` on are zero, except for sectors
+    /// that were flushed or misdirected there.
     private byte[] durable = EMPTY;
 
     private boolean durableShared = true;
     private int durableSize;
 
-    /// Sectors in which `cache` is newer than `durable`.
+    /// The sectors in which `cache` is newer than `durable`.
     private final BitSet unsynced = new BitSet();
 
-    /// Sizes the file had since `durableSize`, newest last.
+    /// The sizes that the file has had since `durableSize`, oldest first.
     private final List<Integer> unsyncedSizes = new ArrayList<>();
 
-    /// Numbers of the pages that cannot be read until they are overwritten as a whole.
+    /// The pages that cannot be read until they are completely overwritten.
     final BitSet unreadablePages = new BitSet();
 
     private final List<byte[]> mappings = new ArrayList<>();
@@ -61,7 +61,7 @@ final class FileInode implements Inode {
         }
     }
 
-    /// Stores bytes for readers, growing the file.
+    /// Writes to the cache, growing the file if necessary.
     void write(int position, byte[] bytes) {
         if (bytes.length == 0) {
             return;
@@ -70,7 +70,8 @@ final class FileInode implements Inode {
         unsynced.set(position / SECTOR, sectors(position + bytes.length));
     }
 
-    /// Stores bytes for readers only: stable storage will never get them.
+    /// Writes to the cache without marking the sectors unsynced, so a flush does not persist the
+    /// data.
     void writeLost(int position, byte[] bytes) {
         var before = (BitSet) unsynced.clone();
         store(position, bytes);
@@ -78,7 +79,7 @@ final class FileInode implements Inode {
         unsynced.or(before);
     }
 
-    /// Stores bytes on stable storage without any reader seeing them.
+    /// Writes to stable storage without changing the cache.
     void writeDurableElsewhere(int position, byte[] bytes) {
         var at = Math.max(0, position);
         ownDurable(at + bytes.length);
@@ -100,10 +101,10 @@ final class FileInode implements Inode {
         }
     }
 
-    /// Changes bits that stable storage has had for a while. The cache has let go of them: whoever
-    /// reads them, or has them mapped, gets them so from now on.
+    /// Flips the bits in `mask` on stable storage. Reads and mappings see the change too, as if the
+    /// page had been evicted from the cache.
     ///
-    /// @return `false` if stable storage does not have what was written there: nothing is changed
+    /// @return `false`, with nothing changed, if the byte is not yet on stable storage
     boolean corrupt(int position, int mask) {
         if (position >= Math.min(size, durableSize) || unsynced.get(position / SECTOR)) {
             return false;
@@ -114,7 +115,7 @@ final class FileInode implements Inode {
         return true;
     }
 
-    /// The same of what readers get alone.
+    /// Flips the bits in `mask` in the cache and the mappings only.
     void corruptCache(int position, int mask) {
         ownCache(size);
         cache[position] ^= (byte) mask;
@@ -143,7 +144,7 @@ final class FileInode implements Inode {
         unsyncedSizes.clear();
     }
 
-    /// A flush that failed: the pages are clean now, the bytes nowhere.
+    /// Simulates a failed flush: marks the sectors clean without persisting them.
     void dropUnsynced() {
         unsynced.clear();
     }
@@ -158,7 +159,7 @@ final class FileInode implements Inode {
         mappings.removeIf(each -> each == mapping);
     }
 
-    /// The file as it is after a power loss.
+    /// Returns the file as it would be after a power loss.
     FileInode crashed(CrashPolicy policy, SplittableRandom random) {
         var after = new FileInode();
         durableShared = true;
@@ -186,7 +187,7 @@ final class FileInode implements Inode {
         return after;
     }
 
-    /// The same file, unsynced bytes and sizes included, to go on independently.
+    /// Returns an independent copy, including unsynced data and sizes.
     FileInode copy() {
         var copy = new FileInode();
         cacheShared = true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.sim;
 
-/// What a name in a simulated directory stands for.
+/// A file or directory on a [SimulatedDisk].
 sealed interface Inode permits FileInode, DirectoryInode {}

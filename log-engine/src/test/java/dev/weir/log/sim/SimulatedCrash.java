@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.sim;
 
-/// The simulated machine lost power in the middle of this call. Not a [dev.weir.log.LogException]:
-/// nothing may catch it and go on.
+/// Thrown when the simulated machine loses power during a disk operation. It is an `Error` rather
+/// than a [dev.weir.log.LogException], so that the code under test does not catch it and continue.
 public final class SimulatedCrash extends Error {
 
     private static final long serialVersionUID = 1L;

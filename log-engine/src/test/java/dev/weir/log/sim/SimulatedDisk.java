@@ -16,16 +16,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// A [Disk] in memory with a volatile cache in front of a durable image: bytes by 512-byte sector,
-/// sizes by file, names by change.
+/// An in-memory [Disk] that simulates power loss and injected faults. It models a volatile cache in
+/// front of stable storage, and tracks durability per 512-byte sector, per file size and per
+/// directory change.
 ///
-/// [#crashed] gives the disk that a power loss would leave now, and leaves this one as it is, so
-/// that one scripted run can be crashed after each of its operations. Paths are absolute.
+/// [#crashed] returns the state after a power loss without changing this disk, so a test can check
+/// a crash after every operation of a single run. Paths must be absolute.
 ///
-/// **Threading:** any thread; calls take turns. Deterministic when the calls come from one thread.
+/// Thread-safe: all calls are serialized. Deterministic if all calls come from one thread.
 public final class SimulatedDisk implements Disk {
 
-    /// Guarded by this; counted by the files.
+    /// The number of open files, updated by [SimulatedFile]. Guarded by `this`.
     int openFiles;
 
     private Predicate<Path> failsToOpen = _ -> false;
@@ -39,7 +40,7 @@ public final class SimulatedDisk implements Disk {
     private Function<DiskOperation, DiskFault> faults = _ -> new DiskFault.None();
     private Consumer<DiskOperation> observer = _ -> {};
 
-    /// An empty disk.
+    /// Creates an empty disk.
     public SimulatedDisk() {
         this(new SimulatedNamespace());
     }
@@ -48,73 +49,73 @@ public final class SimulatedDisk implements Disk {
         this.namespace = namespace;
     }
 
-    /// The disk that a power loss leaves now: nothing in it is unsynced, no fault is planned, no
-    /// directory locked, no operation counted. This one goes on unchanged.
+    /// Returns a copy of this disk as it would be after a power loss now. The copy has no unsynced
+    /// changes, injected faults or locks, and its operation count is zero. This disk is unchanged.
     public synchronized SimulatedDisk crashed(CrashPolicy policy) {
         var random = new SplittableRandom(policy.seed());
         return new SimulatedDisk(namespace.crashed(policy, random));
     }
 
-    /// The disk as the next process finds it after this one died and the system did not: everything
-    /// is there, and what was not synced still is not. Otherwise as [#crashed].
+    /// Returns a copy of this disk as it would be after a process crash: all changes are visible,
+    /// and unsynced changes remain unsynced. Otherwise like [#crashed].
     public synchronized SimulatedDisk restarted() {
         return new SimulatedDisk(namespace.copy());
     }
 
-    /// Operations that took effect or failed so far.
+    /// Returns the number of operations so far, including failed ones.
     public synchronized long operations() {
         return operations;
     }
 
-    /// Makes the operation of this number, and every later one, throw [SimulatedCrash] instead of
+    /// Makes the operation with this number, and all later ones, throw [SimulatedCrash] instead of
     /// taking effect.
     public synchronized void crashAt(long operation) {
         crashAt = operation;
     }
 
-    /// As if the process had no descriptor left for these.
+    /// Makes opening the matching files fail as if the process had run out of file descriptors.
     public synchronized void failOpensOf(Predicate<Path> files) {
         failsToOpen = files;
     }
 
-    /// Files that were opened and not closed.
+    /// Returns the number of open files.
     public synchronized int openFiles() {
         return openFiles;
     }
 
-    /// Bounds the sum of all file sizes.
+    /// Limits the total size of all files to `bytes`.
     public synchronized void limitTo(long bytes) {
         capacityBytes = bytes;
     }
 
-    /// Decides of each operation what goes wrong in it.
+    /// Sets the function that chooses the fault for each operation.
     public synchronized void inject(Function<DiskOperation, DiskFault> plan) {
         faults = plan;
     }
 
-    /// Changes bits that lay on stable storage, without any operation.
+    /// Flips bits on stable storage. This does not count as an operation.
     ///
-    /// @param mask bits of that byte
-    /// @return `false` if what was written there is not on stable storage: nothing is changed
+    /// @param mask the bits to flip in the byte at `position`
+    /// @return `false`, with nothing changed, if the byte is not yet on stable storage
     public synchronized boolean corrupt(Path file, int position, int mask) {
         return node(file) instanceof FileInode node && node.corrupt(position, mask);
     }
 
-    /// Makes reads and partial writes of the page at this position fail, like a bad sector does,
-    /// until the whole page is overwritten.
+    /// Makes reads and partial writes of the page at `position` fail, as a bad sector does, until
+    /// the whole page is overwritten.
     public synchronized void makeUnreadable(Path file, int position) {
         ((FileInode) node(file)).unreadablePages.set(position / DiskFile.PAGE_BYTES);
     }
 
-    /// Changes bits for readers alone, without any operation: for a look at what was there before
-    /// [#corrupt], after which they are changed back.
+    /// Flips bits in the cache only. This does not count as an operation. A test can use it to read
+    /// the data as it was before [#corrupt], and then flip the bits back.
     public synchronized void corruptCache(Path file, int position, int mask) {
         if (node(file) instanceof FileInode node) {
             node.corruptCache(position, mask);
         }
     }
 
-    /// Is told of each operation once it took effect. May take [#crashed] copies.
+    /// Sets a callback that runs after each successful operation. The callback may call [#crashed].
     public synchronized void observe(Consumer<DiskOperation> afterOperation) {
         observer = afterOperation;
     }
@@ -123,7 +124,8 @@ public final class SimulatedDisk implements Disk {
     public synchronized DiskFile create(Path file) {
         var name = name(file);
         if (name.directory().entries.containsKey(name.text())) {
-            throw new IllegalStateException("create: already exists: " + file);
+            throw new IllegalStateException(
+                    "create failed because the file already exists: " + file);
         }
         var node = new FileInode();
         perform(DiskOperation.Kind.CREATE, file, () -> namespace.link(name, node));
@@ -196,7 +198,8 @@ public final class SimulatedDisk implements Disk {
         if (target.directory().entries.get(target.text()) instanceof DirectoryInode replaced
                 && replaced != source
                 && !replaced.entries.isEmpty()) {
-            throw new IllegalStateException("rename: directory not empty: " + to);
+            throw new IllegalStateException(
+                    "rename failed because the directory is not empty: " + to);
         }
         perform(DiskOperation.Kind.RENAME, from, () -> namespace.rename(name(from), target));
     }
@@ -204,7 +207,8 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized void delete(Path path) {
         if (node(path) instanceof DirectoryInode directory && !directory.entries.isEmpty()) {
-            throw new IllegalStateException("delete: directory not empty: " + path);
+            throw new IllegalStateException(
+                    "delete failed because the directory is not empty: " + path);
         }
         perform(DiskOperation.Kind.DELETE, path, () -> namespace.unlink(name(path)));
     }
@@ -252,15 +256,16 @@ public final class SimulatedDisk implements Disk {
         return capacityBytes != Long.MAX_VALUE;
     }
 
-    /// Refuses to grow a file beyond the budget.
+    /// Throws `DiskFullException` if growing a file by `growthBytes` would exceed the capacity.
     void checkCapacity(Path file, long growthBytes) {
-        // To count all files at each write is a fifteenth of what a seed of the simulator costs.
+        // Skip the check on an unlimited disk: summing all file sizes on each write costs a
+        // fifteenth of a simulation's run time.
         if (isLimited() && growthBytes > 0 && growthBytes > usableBytes(file.getRoot())) {
             throw new LogException.DiskFullException(file, growthBytes, null);
         }
     }
 
-    /// Runs one operation without bytes; a planned fault makes it fail.
+    /// Performs an operation that transfers no data, unless an injected fault prevents it.
     private void perform(DiskOperation.Kind kind, Path path, Runnable effect) {
         perform(
                 kind,
@@ -277,7 +282,7 @@ public final class SimulatedDisk implements Disk {
                 });
     }
 
-    /// Counts one operation, lets its effect see the planned fault, tells the observer.
+    /// Counts an operation, runs `effect` with the injected fault, and notifies the observer.
     synchronized void perform(
             DiskOperation.Kind kind,
             Path path,
@@ -318,14 +323,14 @@ public final class SimulatedDisk implements Disk {
         var parent = path.getParent();
         var last = path.getFileName();
         if (parent == null || last == null) {
-            throw new IllegalArgumentException("no file name: " + path);
+            throw new IllegalArgumentException("the path has no file name: " + path);
         }
         return new SimulatedNamespace.DirectoryEntry(directory(parent), last.toString());
     }
 
     private Inode node(Path path) {
         if (!path.isAbsolute()) {
-            throw new IllegalArgumentException("not absolute: " + path);
+            throw new IllegalArgumentException("the path is not absolute: " + path);
         }
         Inode at = namespace.root;
         for (var part : path.normalize()) {

@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
 
+/// Tests the durability model and fault injection of [SimulatedDisk], on which the crash tests
+/// rely.
 class SimulatedDiskTest {
 
     private static final Path HOME = Path.of("/log");

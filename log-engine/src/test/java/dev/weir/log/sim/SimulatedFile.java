@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/// A handle on a simulated file.
+/// An open file on a [SimulatedDisk].
 final class SimulatedFile implements DiskFile {
 
     private final SimulatedDisk disk;
@@ -206,7 +206,7 @@ final class SimulatedFile implements DiskFile {
         }
     }
 
-    /// A heap copy that the file's writes reach too.
+    /// Simulates a memory mapping with a heap copy that receives every write to the file.
     private final class SimulatedMapping implements MappedBytes {
 
         private final byte[] bytes;
@@ -245,7 +245,7 @@ final class SimulatedFile implements DiskFile {
         private void checkMapped() {
             synchronized (disk) {
                 if (unmapped) {
-                    throw new IllegalStateException("unmapped: " + path);
+                    throw new IllegalStateException("the mapping is closed: " + path);
                 }
             }
         }

@@ -9,20 +9,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/// The tree of a simulated disk, with the changes that no directory sync has made durable.
+/// The directory tree of a [SimulatedDisk], including the changes that have not been made durable
+/// by a directory sync.
 ///
-/// Changes survive a crash independently of each other, each as a whole. A node never has two
-/// names: a later change of it that survives supersedes an earlier one that did not.
+/// Each change survives a crash atomically and independently of the others. An inode never has two
+/// names: a later change that survives supersedes an earlier change of the same inode that did not.
 final class SimulatedNamespace {
 
     final DirectoryInode root;
 
     private final List<Change> pending = new ArrayList<>();
 
-    /// A name of a directory.
+    /// A name in a directory.
     record DirectoryEntry(DirectoryInode directory, String text) {}
 
-    /// One creation (`from` missing), deletion (`to` missing) or rename.
+    /// A creation (`from` is null), deletion (`to` is null) or rename.
     private static final class Change {
         final @Nullable DirectoryEntry from;
         final @Nullable DirectoryEntry to;
@@ -67,7 +68,8 @@ final class SimulatedNamespace {
         }
     }
 
-    /// Makes durable all changes whose directories have then been synced.
+    /// Syncs `directory`. A change becomes durable once all directories that it affects have been
+    /// synced.
     void sync(DirectoryInode directory) {
         var done = new ArrayList<Change>();
         for (var change : pending) {
@@ -79,7 +81,8 @@ final class SimulatedNamespace {
             }
         }
         for (var change : done) {
-            // An earlier change of the same node that waits for another directory is superseded.
+            // Drop the change, and earlier changes of the same inode that still wait for another
+            // directory.
             var upTo = pending.indexOf(change);
             for (var i = upTo; i >= 0; i--) {
                 if (pending.get(i).node == change.node) {
@@ -89,7 +92,7 @@ final class SimulatedNamespace {
         }
     }
 
-    /// Makes everything durable.
+    /// Makes all directory changes and file contents durable.
     void syncAll() {
         for (var change : pending) {
             apply(change.from, change.to, change.node);
@@ -117,7 +120,7 @@ final class SimulatedNamespace {
         }
     }
 
-    /// The tree as it is after a power loss, with each file as it is then.
+    /// Returns the tree and its files as they would be after a power loss.
     SimulatedNamespace crashed(CrashPolicy policy, SplittableRandom random) {
         var copy = new CrashCopier(policy, random);
         var newRoot = (DirectoryInode) copy.of(root);
@@ -130,7 +133,7 @@ final class SimulatedNamespace {
         return new SimulatedNamespace(newRoot);
     }
 
-    /// The same tree, unsynced changes included, to go on independently.
+    /// Returns an independent copy of the tree, including unsynced changes.
     SimulatedNamespace copy() {
         var copies = new IdentityHashMap<Inode, Inode>();
         var copy = new SimulatedNamespace((DirectoryInode) copyOf(root, copies));
@@ -176,7 +179,8 @@ final class SimulatedNamespace {
                         (DirectoryInode) copyOf(name.directory(), copies), name.text());
     }
 
-    /// One crash: copies what is durable, then what survives.
+    /// Builds the tree after one crash by copying the durable state and applying the surviving
+    /// changes.
     private static final class CrashCopier {
 
         final List<DirectoryInode> directories = new ArrayList<>();
@@ -235,7 +239,7 @@ final class SimulatedNamespace {
         }
     }
 
-    /// All files, for the budget.
+    /// Returns the total size of all files in and below `directory`.
     static long bytesBelow(DirectoryInode directory) {
         var bytes = 0L;
         for (var node : directory.entries.values()) {

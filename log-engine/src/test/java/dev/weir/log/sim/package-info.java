@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/// A disk in memory that forgets what was not synced, fails on order and counts what it does.
+/// An in-memory disk for crash and fault tests. [SimulatedDisk] loses unsynced changes according to
+/// a [CrashPolicy], injects a [DiskFault] on request, and reports each change as a [DiskOperation].
 ///
-/// Deterministic: the same calls and seeds give the same disk. In the module's test jar, for every
-/// simulation that stores a log.
+/// The same calls and seeds always produce the same disk. The package is part of the module's test
+/// jar, so that other modules' simulations can use it.
 @NullMarked
 package dev.weir.log.sim;
 
