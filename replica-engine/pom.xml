@@ -10,7 +10,7 @@
 
   <artifactId>replica-engine</artifactId>
 
-  <description>A node's replicas: what decides over a partition's log, and the data directories.</description>
+  <description>A node's partition replicas: the replication state machine and the data directories.</description>
 
   <dependencies>
     <dependency>

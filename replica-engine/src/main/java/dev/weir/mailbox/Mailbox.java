@@ -7,36 +7,40 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
-/// A bounded queue of events for one owner, whose state is touched only while the queue is drained.
+/// A bounded, actor-style event queue that delivers events to its handler on one thread at a time,
+/// so that the handler's state needs no locks. It has no thread of its own.
 ///
 /// ```
-///   event loop ── offerInline ──┐            ┌── drained here, if the mailbox was idle
+///   event loop ── offerInline ──┐            ┌── drained by the caller, if the mailbox was idle
 ///   reader, RPC ─ offer ────────┼─▶ queue ───┤
-///   flush ────────── postInline ┤            └── else by a worker, one turn at a time
+///   flush ────────── postInline ┤            └── otherwise by a worker, one turn at a time
 ///   image, timer ───────── post ┘
 /// ```
 ///
-/// A turn is at most [#MAX_EVENTS_PER_TURN] events, and ends early after [#MAX_TURN_NS]; what a
-/// long turn leaves goes to the workers, behind the other mailboxes that wait there. A mailbox
-/// filled during a turn, be it the turn's own, is never drained inside it, but after it, by the
-/// same thread: a chain of partitions that wake each other neither recurses nor holds two of them
-/// at a time, and a reader that asks for more when it is answered wakes no worker.
+/// A turn is one run of the mailbox. It processes at most [#MAX_EVENTS_PER_TURN] events and ends
+/// early after [#MAX_TURN_NS]. The events that remain after such a full turn are queued for the
+/// workers, behind other mailboxes.
 ///
-/// **Threading:** any thread may fill it. Whoever raises the count of ready events from zero owns
-/// it until he has brought the count back to zero; that hand-over orders the turns.
+/// Turns never nest. If a turn adds an event to an idle mailbox, or to its own, the same thread
+/// processes that event after the turn. A chain of partitions that trigger each other therefore
+/// neither recurses nor owns two mailboxes at once, and a reader that requests more data from its
+/// callback does not wake a worker.
 ///
-/// **Bound:** at most `capacity` events from [#offer] and [#offerInline] wait; then they are
-/// refused, and the caller tells its sender to slow down. [#post] and [#postInline] are never
-/// refused: they are for the owner's own completions, of which there are a few for each accepted
-/// event.
+/// Thread-safe. The thread that raises the count of ready events from zero owns the mailbox until
+/// the count is zero again or it hands the mailbox to a worker. This handover establishes a
+/// happens-before relation between turns.
 ///
-/// @param <E> the events
+/// [#offer] and [#offerInline] reject events once `capacity` events are pending, and the caller
+/// then applies backpressure. [#post] and [#postInline] never reject. They are meant for the
+/// handler's own completions, of which there are only a few per accepted event.
+///
+/// @param <E> the type of the events
 public final class Mailbox<E> {
 
-    /// Most events of one turn.
+    /// The maximum number of events in one turn.
     public static final int MAX_EVENTS_PER_TURN = 32;
 
-    /// A turn takes no further event after this time, in nanoseconds.
+    /// The time after which a turn starts no further event, in nanoseconds.
     public static final long MAX_TURN_NS = 100_000;
 
     private final int capacity;
@@ -46,17 +50,18 @@ public final class Mailbox<E> {
 
     private final Queue<E> queue = new ConcurrentLinkedQueue<>();
 
-    /// Events taken in and not yet dealt with; only this is held against `capacity`.
+    /// The number of events accepted and not yet processed, which is compared with `capacity`.
     private final AtomicInteger accepted = new AtomicInteger();
 
-    /// Events that are in the queue or in the current turn. **Invariant:** above zero exactly while
-    /// someone owns the mailbox, or is about to. Raised after the event is in the queue, so that an
-    /// owner finds as many events as this says.
+    /// The number of events in the queue or in the current turn. It is above zero exactly while a
+    /// thread owns the mailbox or is about to. It is incremented after the event is enqueued, so
+    /// the owner always finds at least this many events.
     private final AtomicInteger ready = new AtomicInteger();
 
-    /// @param capacity events that may wait
-    /// @param workers runs turns that no event loop has time for; holds each mailbox at most once
-    /// @param clockNs monotonic
+    /// @param capacity the number of pending events at which offers are rejected
+    /// @param workers runs the turns that do not run inline; its queue holds each mailbox at most
+    ///   once
+    /// @param clockNs a monotonic clock, in nanoseconds
     public Mailbox(
             int capacity, MailboxHandler<E> handler, Executor workers, LongSupplier clockNs) {
         if (capacity < 1) {
@@ -68,9 +73,9 @@ public final class Mailbox<E> {
         this.clockNs = clockNs;
     }
 
-    /// Puts an event in; a worker will take it.
+    /// Enqueues an event without processing it during this call.
     ///
-    /// @return `false` if the mailbox is full: the event was not taken
+    /// @return `false` if the event was rejected because the mailbox is full
     public boolean offer(E event) {
         if (!reserve()) {
             return false;
@@ -81,10 +86,10 @@ public final class Mailbox<E> {
         return true;
     }
 
-    /// Puts an event in and, if nobody owns the mailbox and this thread is in no turn, takes one
-    /// turn now. For event loops.
+    /// Enqueues an event, and runs one turn on the calling thread if the mailbox is idle and the
+    /// thread is not already in a turn. Intended for event loops.
     ///
-    /// @return `false` if the mailbox is full: the event was not taken
+    /// @return `false` if the event was rejected because the mailbox is full
     public boolean offerInline(E event) {
         if (!reserve()) {
             return false;
@@ -95,7 +100,7 @@ public final class Mailbox<E> {
         return true;
     }
 
-    /// Puts in an event that must not be refused; a worker will take it.
+    /// Like [#offer], but ignores the capacity.
     public void post(E event) {
         accepted.incrementAndGet();
         if (enqueue(event)) {
@@ -103,16 +108,16 @@ public final class Mailbox<E> {
         }
     }
 
-    /// Puts in an event that must not be refused and, if nobody owns the mailbox and this thread is
-    /// in no turn, takes one turn now. For threads that somebody waits for.
+    /// Like [#offerInline], but ignores the capacity. Intended for latency-sensitive completions,
+    /// such as flushes.
     public void postInline(E event) {
         postInline(event, () -> {});
     }
 
-    /// As [#postInline(Object)].
+    /// Like [#postInline(Object)], with a callback.
     ///
-    /// @param afterEnqueue runs when the event is in, and before a turn that this thread takes:
-    ///   whatever it lets others put in comes after the event
+    /// @param afterEnqueue runs after the event is enqueued and before this thread runs a turn, so
+    ///   any events that it triggers are ordered after this one
     public void postInline(E event, Runnable afterEnqueue) {
         accepted.incrementAndGet();
         var isOwner = enqueue(event);
@@ -122,7 +127,7 @@ public final class Mailbox<E> {
         }
     }
 
-    /// Events that wait, for status and metrics.
+    /// Returns the number of events that are queued or being processed.
     public int size() {
         return accepted.get();
     }
@@ -139,18 +144,19 @@ public final class Mailbox<E> {
         }
     }
 
-    /// @return whether the caller now owns the mailbox and has to see to its turns
+    /// Enqueues an event, and returns whether the caller now owns the mailbox and must schedule its
+    /// turn.
     private boolean enqueue(E event) {
         queue.add(event);
         return ready.getAndIncrement() == 0;
     }
 
-    /// Leaves the next turn to a worker. By the owner, who then owns it no more.
+    /// Transfers ownership to a worker, which runs the next turn. Only the owner may call this.
     void handToWorker() {
         workers.execute(() -> Trampoline.runNow(this));
     }
 
-    /// Takes one turn. By the owner.
+    /// Runs one turn. Only the owner may call this.
     void runTurn() {
         var maxEvents = Math.min(ready.get(), MAX_EVENTS_PER_TURN);
         var startNs = clockNs.getAsLong();
@@ -181,7 +187,8 @@ public final class Mailbox<E> {
     private void deliver() {
         var event = queue.poll();
         if (event == null) {
-            throw new IllegalStateException("a mailbox lost an event that it had counted");
+            throw new IllegalStateException(
+                    "the mailbox's queue is empty although its count of ready events is positive");
         }
         try {
             handler.onEvent(event);

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
-/// The one behind a [Mailbox].
+/// Processes the events of a [Mailbox], in groups called turns.
 ///
-/// **Threading:** called by one thread at a time, with a happens-before from each turn to the next.
+/// Called by one thread at a time, with a happens-before relation between consecutive turns.
 ///
-/// @param <E> the events
+/// @param <E> the type of the events
 public interface MailboxHandler<E> {
 
-    /// Takes one event, completely and without blocking. Effects are put off to [#onTurnEnd].
+    /// Processes one event to completion, without blocking. Side effects are deferred to
+    /// [#onTurnEnd].
     void onEvent(E event);
 
-    /// Carries out what the turn's events led to, still as the only owner. What it offers to a
-    /// mailbox, this one included, runs after it has returned.
+    /// Executes the effects of the turn's events, while the thread still owns the mailbox. Turns
+    /// that this triggers on the same thread, including for this mailbox, run after it returns.
     void onTurnEnd();
 
-    /// An event, or the end of a turn, threw. The mailbox goes on with the next event.
+    /// Handles an exception from [#onEvent] or [#onTurnEnd]. The mailbox continues with the next
+    /// event.
     void onFailure(Throwable failure);
 }

@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Makes daemon threads with telling names, whose failures are logged.
+/// Creates daemon threads named `weir-<name>-<number>` that log uncaught exceptions.
 public final class NamedThreadFactory implements ThreadFactory {
 
     private static final Logger LOG = LoggerFactory.getLogger(NamedThreadFactory.class);
@@ -15,7 +15,7 @@ public final class NamedThreadFactory implements ThreadFactory {
     private final String name;
     private final AtomicInteger count = new AtomicInteger();
 
-    /// @param name what they do; the process' own prefix and a number are added
+    /// @param name the purpose of the threads, used in their names
     public NamedThreadFactory(String name) {
         this.name = name;
     }

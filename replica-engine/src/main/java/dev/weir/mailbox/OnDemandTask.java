@@ -12,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
-/// Work in rounds, as of a [PeriodicTask], as long as there is something to work on: a node on
-/// which nothing happens wakes for nothing.
+/// Runs a task periodically, like [PeriodicTask], but only while it has work to do, so that an idle
+/// node does not wake up needlessly.
 ///
-/// **Threading:** any thread; one round at a time.
+/// Thread-safe. Runs never overlap.
 public final class OnDemandTask {
 
     private static final Logger LOG = LoggerFactory.getLogger(OnDemandTask.class);
@@ -34,12 +34,11 @@ public final class OnDemandTask {
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private volatile @Nullable Future<?> next;
 
-    /// Rests until it is woken.
+    /// Creates a task that is idle until [#wake] is called.
     ///
-    /// @param executor where it runs
-    /// @param periodMs before the first round after a rest, and between two rounds
-    /// @param name what it does, for people
-    /// @param hasWork whether another round is needed; any thread
+    /// @param periodMs the delay before the first run after waking, and between runs
+    /// @param name describes the task in log messages
+    /// @param hasWork returns whether another run is needed; must be thread-safe
     public OnDemandTask(
             ScheduledExecutorService executor,
             long periodMs,
@@ -53,14 +52,14 @@ public final class OnDemandTask {
         this.task = task;
     }
 
-    /// Told after there is something to work on.
+    /// Schedules a run if the task is idle. Call it after making work available.
     public void wake() {
         if (state.compareAndSet(State.IDLE, State.SCHEDULED)) {
             schedule();
         }
     }
 
-    /// No other round begins, and none is waited for. Idempotent.
+    /// Prevents further runs, without waiting for the current one. Idempotent.
     public void stop() {
         state.set(State.STOPPED);
         cancel(next);
@@ -80,7 +79,10 @@ public final class OnDemandTask {
                 cancel(scheduled);
             }
         } catch (RejectedExecutionException closing) {
-            LOG.debug("No more rounds, the threads end: {}", name, closing);
+            LOG.debug(
+                    "Stopped background task '{}' because its executor is shutting down",
+                    name,
+                    closing);
         }
     }
 
@@ -91,12 +93,13 @@ public final class OnDemandTask {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("A round failed: {}", name, e);
+            LOG.error("A run of background task '{}' failed", name, e);
         }
         if (hasWork.getAsBoolean()) {
             schedule();
         } else if (state.compareAndSet(State.SCHEDULED, State.IDLE) && hasWork.getAsBoolean()) {
-            // It came after the first look, and found this planned.
+            // Work arrived after the first check, while the state was still SCHEDULED, so its
+            // wake() had no effect.
             wake();
         }
     }

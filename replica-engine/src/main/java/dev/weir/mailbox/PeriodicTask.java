@@ -9,8 +9,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Work in rounds, with a pause between two of them. A round that fails is logged, and the next one
-/// comes all the same: an executor by itself drops a periodic task that throws, and says nothing.
+/// Runs a task repeatedly with a fixed delay, and logs its failures. A plain executor would
+/// silently cancel a periodic task that throws; this one continues with the next run.
 public final class PeriodicTask {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
@@ -25,21 +25,20 @@ public final class PeriodicTask {
         this.onFailure = onFailure;
     }
 
-    /// Begins a pause from now.
+    /// Schedules `action`, with its first run after `periodMs`. Runs never overlap.
     ///
-    /// @param executor where it runs, one round at a time
-    /// @param periodMs between the end of a round and the begin of the next
-    /// @param name what it does, for people
-    /// @return to cancel it
+    /// @param periodMs the delay between the end of one run and the start of the next
+    /// @param name describes the task in log messages
+    /// @return a future that cancels the task
     public static ScheduledFuture<?> start(
             ScheduledExecutorService executor, long periodMs, String name, Runnable action) {
         return start(executor, periodMs, name, action, _ -> {});
     }
 
-    /// Begins a pause from now.
+    /// Schedules `action`, with its first run after `periodMs` and a callback for failures.
     ///
-    /// @param onFailure ends what must not go on without the round that failed
-    /// @return to cancel it
+    /// @param onFailure called after a failed run, to stop whatever depends on that run
+    /// @return a future that cancels the task
     public static ScheduledFuture<?> start(
             ScheduledExecutorService executor,
             long periodMs,
@@ -55,7 +54,7 @@ public final class PeriodicTask {
         try {
             action.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("A round failed: {}", name, e);
+            LOG.error("A run of periodic task '{}' failed", name, e);
             notifyFailure(e);
         }
     }
@@ -64,7 +63,7 @@ public final class PeriodicTask {
         try {
             onFailure.accept(failure);
         } catch (RuntimeException | Error e) {
-            LOG.error("What failed could not be ended: {}", name, e);
+            LOG.error("The failure handler of periodic task '{}' threw an exception", name, e);
         }
     }
 }

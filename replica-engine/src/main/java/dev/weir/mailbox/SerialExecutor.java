@@ -7,26 +7,28 @@ import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// Runs the events of one stream one after the other, each on the executor's thread. State that
-/// only turns touch needs no lock.
+/// Runs tasks one at a time and in order on an underlying executor, so that state that only these
+/// tasks access needs no lock. Used for the events of one stream or call.
 ///
-/// Bounded by its users: a stream has one inbound message, one readiness event and one outcome a
-/// subscription under way.
+/// Thread-safe. The queue is unbounded, so callers must limit it: a stream has at most one inbound
+/// message, one readiness event and one result per subscription in flight.
 public final class SerialExecutor {
 
     private final Executor executor;
     private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
     private boolean running;
 
-    /// @param executor where turns run; `Runnable::run` for the thread that brings the first event
+    /// @param executor runs the tasks; with `Runnable::run`, the thread that submits a task to the
+    ///   idle queue drains it
     public SerialExecutor(Executor executor) {
         this.executor = executor;
     }
 
-    /// Runs the event now, or after those that are running. An event that is offered during a turn
-    /// runs after it, never inside.
+    /// Runs a task after all earlier ones. A task submitted from within another task runs after it,
+    /// never nested.
     ///
-    /// @throws RejectedExecutionException if the executor is full; the event will not run
+    /// @throws RejectedExecutionException if the underlying executor rejects the work; the task
+    ///   will not run
     public void run(Runnable event) {
         synchronized (queue) {
             queue.add(event);
@@ -46,7 +48,7 @@ public final class SerialExecutor {
         }
     }
 
-    /// Whether nothing runs or waits.
+    /// Returns whether no task is running or scheduled.
     public boolean isIdle() {
         synchronized (queue) {
             return !running;

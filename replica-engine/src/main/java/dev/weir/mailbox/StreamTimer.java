@@ -9,9 +9,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// The node's one timer for streams and waiting calls. Tasks only enqueue or end a stream.
+/// A single-threaded timer that a node shares for the timeouts of its streams and pending requests.
+/// Tasks must be short: they only enqueue an event or close a stream.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class StreamTimer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamTimer.class);
@@ -24,19 +25,21 @@ public final class StreamTimer implements AutoCloseable {
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /// Runs a task once, later, unless it is cancelled. After [#close] nothing runs.
+    /// Runs a task once after `delayMs`, unless it is cancelled. Pending tasks do not run after
+    /// [#close].
     public Future<?> schedule(long delayMs, Runnable task) {
         return executor.schedule(() -> runLogged(task), delayMs, TimeUnit.MILLISECONDS);
     }
 
-    /// An executor keeps a failure for whoever asks for the outcome, which is nobody.
+    /// Runs a task and logs its failure, which the executor would only store in a future that is
+    /// never read.
     private static void runLogged(Runnable task) {
         try {
             task.run();
         } catch (RejectedExecutionException closing) {
-            LOG.debug("a timed task could not go on: the node stops", closing);
+            LOG.debug("A timer task was rejected because the node is shutting down", closing);
         } catch (RuntimeException | Error e) {
-            LOG.error("A timed task of a stream or call failed", e);
+            LOG.error("A timer task of a stream or request failed", e);
         }
     }
 
@@ -45,7 +48,7 @@ public final class StreamTimer implements AutoCloseable {
         executor.shutdown();
     }
 
-    /// Monotonic time, in milliseconds.
+    /// Returns the monotonic time in milliseconds.
     public static long nowMs() {
         return Math.floorDiv(System.nanoTime(), 1_000_000L);
     }

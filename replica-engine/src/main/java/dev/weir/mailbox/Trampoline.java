@@ -3,13 +3,14 @@ package dev.weir.mailbox;
 
 import java.util.ArrayDeque;
 
-/// What keeps turns from nesting: the mailboxes that this thread owns and has not yet served.
+/// Prevents mailbox turns from nesting on one thread. A turn is one run of a mailbox's handler; a
+/// mailbox that is scheduled during a turn is queued here and runs after that turn ends.
 ///
-/// **Threading:** one for each thread; never shared.
+/// Not thread-safe: each thread has its own instance.
 final class Trampoline {
 
-    /// Mailboxes served after one outermost turn; more go to the workers, so that an event loop
-    /// comes back to its connections.
+    /// The maximum number of mailboxes run by one outermost call. The rest go to the worker pool,
+    /// so that an event loop returns to its connections.
     private static final int MAX_MAILBOXES = 16;
 
     private static final ThreadLocal<Trampoline> CURRENT = ThreadLocal.withInitial(Trampoline::new);
@@ -19,12 +20,14 @@ final class Trampoline {
 
     private Trampoline() {}
 
-    /// Takes a turn of a mailbox that the caller owns: at once, or after the turn that runs.
+    /// Runs a turn of a mailbox that the caller owns, immediately or after this thread's current
+    /// turn.
     static void runNow(Mailbox<?> mailbox) {
         CURRENT.get().run(mailbox);
     }
 
-    /// Sees to it that an owned mailbox is served: after the turn that runs, else by a worker.
+    /// Schedules a turn of a mailbox that the caller owns: after this thread's current turn if
+    /// there is one, otherwise on a worker.
     static void runLater(Mailbox<?> mailbox) {
         var current = CURRENT.get();
         if (current.inTurn) {

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One owner at a time, without a thread of its own: the queue in front of a partition, and the
-/// threads that drain it. Also timers, and tasks that run again and again.
+/// Concurrency utilities for event-driven components: actor-style mailboxes, serial executors and
+/// timers.
 ///
-/// Owns the right to touch what is behind a queue. Knows nothing of what the events mean.
+/// A [Mailbox] queues the events of one partition and passes them to its [MailboxHandler] on one
+/// thread at a time, without a dedicated thread. [SerialExecutor] does the same for the tasks of a
+/// stream. [PeriodicTask], [OnDemandTask] and [StreamTimer] schedule work. This package does not
+/// depend on the meaning of the events.
 @NullMarked
 package dev.weir.mailbox;
 

@@ -4,28 +4,30 @@ package dev.weir.replica;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/// The two clocks, injected, and whether the second one may decide that something is old.
+/// The monotonic clock and the wall clock that replicas use, with a check of whether the wall clock
+/// is reliable enough for time-based deletion.
 ///
-/// @param monotonicNs for deadlines and pace, in nanoseconds; unaffected by anyone who sets the
-///   time
-/// @param wallMs for record timestamps and retention, milliseconds since the Unix epoch
-/// @param mayExpire asked before anything is deleted for its age: a wall clock may be wrong
+/// @param monotonicNs the time in nanoseconds for deadlines and rate limits; unaffected by changes
+///   to the system time
+/// @param wallMs the time for record timestamps and retention, in milliseconds since the Unix epoch
+/// @param mayExpire checked before anything is deleted because of its age, since the wall clock may
+///   be wrong
 public record Clocks(LongSupplier monotonicNs, LongSupplier wallMs, BooleanSupplier mayExpire) {
 
-    /// The system's.
+    /// The system clocks.
     public static final Clocks SYSTEM = new Clocks(System::nanoTime, System::currentTimeMillis);
 
-    /// Clocks that are right.
+    /// Creates clocks whose wall time is always trusted.
     public Clocks(LongSupplier monotonicNs, LongSupplier wallMs) {
         this(monotonicNs, wallMs, () -> true);
     }
 
-    /// The same clocks, watched.
+    /// Returns the same clocks with `guard` as [#mayExpire].
     public Clocks withExpiryGuard(BooleanSupplier guard) {
         return new Clocks(monotonicNs, wallMs, guard);
     }
 
-    /// Monotonic time in milliseconds: what deadlines are given in.
+    /// Returns the monotonic time in milliseconds, the unit of all deadlines.
     public long monotonicMs() {
         return Math.floorDiv(monotonicNs.getAsLong(), 1_000_000L);
     }

@@ -4,25 +4,26 @@ package dev.weir.replica;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 
-/// Compacts the logs of one data directory, one after the other: a pass takes memory for keys, and
-/// the disk is others' too.
+/// Ensures that only one log per data directory is compacted at a time. A compaction pass needs
+/// memory for its keys and competes with other I/O on the disk.
 ///
-/// **Threading:** any thread. **Bound:** each partition waits once.
+/// Thread-safe. The queue is bounded because each partition waits at most once.
 public final class CompactionScheduler {
 
     private final Executor executor;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
     private boolean isBusy;
 
-    /// @param executor runs passes; never refuses
+    /// @param executor runs the compaction passes; must never reject a task
     public CompactionScheduler(Executor executor) {
         this.executor = executor;
     }
 
-    /// Takes the turn, if nobody has it.
+    /// Acquires the directory's compaction permit and returns `true`, or queues the caller and
+    /// returns `false` if the permit is in use.
     ///
-    /// @param onAcquired told otherwise, once, when the turn is the caller's: it gives it back,
-    ///   with or without use
+    /// @param onAcquired runs once when a queued caller is granted the permit; the caller must
+    ///   [#release] it even if it no longer needs it
     public boolean tryAcquire(Runnable onAcquired) {
         synchronized (waiting) {
             if (isBusy) {
@@ -34,7 +35,8 @@ public final class CompactionScheduler {
         }
     }
 
-    /// Gives the turn back, to whoever has waited longest.
+    /// Releases the permit and grants it to the longest-waiting caller, whose callback runs on this
+    /// thread.
     public void release() {
         Runnable next;
         synchronized (waiting) {

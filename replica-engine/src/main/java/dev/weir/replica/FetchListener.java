@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-/// Hears of one fetch, once.
+/// Receives the outcome of one fetch request, exactly once unless the fetch is cancelled.
 ///
-/// **Threading:** the caller's thread for hot data and refusals, a reader thread for cold data, the
-/// thread that drained the partition for a parked fetch. Must not block.
+/// Called on the caller's thread for rejections and data in memory, on a reader thread for data
+/// read from disk, and on the thread that drained the partition's mailbox for a delayed fetch. Must
+/// not block.
 @FunctionalInterface
 public interface FetchListener {
 
-    /// The answer.
+    /// Receives the outcome.
     ///
-    /// @param outcome when it is `Data`, the listener owns the slice and must release it
+    /// @param outcome if it is `Data`, the listener owns the slice and must release it
     void onOutcome(FetchOutcome outcome);
 }

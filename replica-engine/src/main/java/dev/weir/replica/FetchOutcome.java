@@ -6,40 +6,43 @@ import dev.weir.replica.core.NotLeaderHint;
 
 import java.util.OptionalLong;
 
-/// The answer to one fetch.
+/// The result of a fetch from one partition: record batches or an error.
 public sealed interface FetchOutcome {
 
-    /// Whole committed batches, ascending; none only when the fetch did not wait.
+    /// Whole committed batches in offset order. Empty only if the fetch did not wait for data.
     ///
-    /// @param slice owned by the receiver, who releases it once, when the bytes are sent. The first
-    ///   batch may begin below the wanted offset
-    /// @param highWatermark exclusive end of what may be read
-    /// @param logStartOffset inclusive start of what is still there
+    /// @param slice owned by the receiver, which releases it once after sending the bytes; the
+    ///   first batch may start below the requested offset
+    /// @param highWatermark the end of the readable records, exclusive
+    /// @param logStartOffset the first retained offset, inclusive
     record Data(LogSlice slice, long highWatermark, long logStartOffset, int leaderEpoch)
             implements FetchOutcome {}
 
-    /// OFFSET_OUT_OF_RANGE: below the log start or beyond the log end.
+    /// OFFSET_OUT_OF_RANGE: the offset is below the log start offset or beyond the log end offset.
     record OffsetOutOfRange(long offset, long logStartOffset, long highWatermark, int leaderEpoch)
             implements FetchOutcome {}
 
-    /// NOT_LEADER: this replica does not lead, or the reader knows a newer epoch than its own.
+    /// NOT_LEADER: this replica is not the leader, or the request has a newer leader epoch than the
+    /// replica.
     record Rejected(NotLeaderHint hint) implements FetchOutcome {}
 
-    /// Pressure: too many fetches are parked or being read. Retry later.
+    /// Backpressure: too many fetches are delayed or reading from disk. The client should retry
+    /// later.
     record Overloaded(String resource) implements FetchOutcome {}
 
-    /// STORED_BATCH_CORRUPT: what is stored is not what was written.
+    /// STORED_BATCH_CORRUPT: a stored batch is corrupt.
     ///
-    /// @param nextOffset where a read can go on after the damage; empty if that is not known
-    /// @param reason fit for the reader: names no file
+    /// @param nextOffset the offset at which reading can resume after the corruption; empty if
+    ///   unknown
+    /// @param reason safe to send to the client; contains no file name
     record Corrupt(long offset, OptionalLong nextOffset, String reason) implements FetchOutcome {}
 
-    /// LOG_DIR_OFFLINE: the bytes cannot be read.
+    /// LOG_DIR_OFFLINE: the log cannot be read.
     record LogDirOffline(String reason) implements FetchOutcome {}
 
-    /// INTERNAL_ERROR: a defect, which the node's log has.
+    /// INTERNAL_ERROR: an unexpected error, whose details are in the node's application log.
     record Failed() implements FetchOutcome {}
 
-    /// The topic was deleted, or the node shuts down.
+    /// The topic was deleted or the node is shutting down.
     record Closed() implements FetchOutcome {}
 }

@@ -3,14 +3,16 @@ package dev.weir.replica;
 
 import java.util.OptionalInt;
 
-/// A read of committed records.
+/// The parameters of a request to fetch committed records from one partition.
 ///
-/// @param offset first offset wanted
-/// @param maxBytes how much to give, in bytes; the first batch is given even when it is larger
-/// @param leaderEpoch highest leader epoch the reader has seen; a lower leader refuses
-/// @param waitForData `true` to be parked until something at or above `offset` is committed;
-///   `false` to get an empty answer at once
-/// @param allowFollower whether a follower may answer too, with what it knows to be committed
+/// @param offset the first offset to read
+/// @param maxBytes the maximum size of the result, at least 1; the first batch is returned even if
+///   it is larger
+/// @param leaderEpoch the highest leader epoch that the client has seen; a replica with a lower
+///   epoch rejects the fetch
+/// @param waitForData `true` to delay the fetch until a record at or above `offset` is committed;
+///   `false` to return an empty result immediately
+/// @param allowFollower whether a follower may serve the fetch, up to its own high watermark
 public record FetchParams(
         long offset,
         int maxBytes,
@@ -20,11 +22,11 @@ public record FetchParams(
 
     public FetchParams {
         if (maxBytes < 1) {
-            throw new IllegalArgumentException("bytesMax " + maxBytes + " < 1");
+            throw new IllegalArgumentException("maxBytes must be at least 1, but is " + maxBytes);
         }
     }
 
-    /// A read from the leader.
+    /// Creates the parameters of a fetch that only the leader may serve.
     public FetchParams(long offset, int maxBytes, OptionalInt leaderEpoch, boolean waitForData) {
         this(offset, maxBytes, leaderEpoch, waitForData, false);
     }

@@ -9,27 +9,29 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Who may flush next, in one directory: a fixed number of flushes at a time, the logs that want
-/// one taking turns.
+/// Limits the number of concurrent log flushes in one data directory. A log needs a slot to flush,
+/// and waiting logs get slots in FIFO order.
 ///
-/// Group commit is what falls out of it. A log has at most one flush under way; what is appended
-/// meanwhile, and while the log waits for its turn, is covered by its next flush, however much it
-/// is. The busier the directory, the longer the wait and the larger the groups.
+/// This results in group commit. A log has at most one flush in progress, and its next flush covers
+/// everything that is appended during that flush or while it waits for a slot. The busier the
+/// directory, the longer the wait and the more each flush covers.
 ///
-/// **Threading:** any thread. **Bound:** each log is in line at most once.
+/// Thread-safe. The queue is bounded because each log is in it at most once.
 public final class FlushScheduler {
 
-    /// A log that wants to flush.
+    /// A log that is waiting for a flush slot.
     public interface Client {
 
-        /// It is this log's turn: it begins its flush, or gives the slot back. Must only enqueue.
+        /// Called when the client is granted a slot, which it must use for a flush or release. The
+        /// implementation must only enqueue that work.
         void onFlushSlot();
     }
 
-    /// So many waiting logs make it worth while to flush new ones together.
+    /// The number of waiting logs at which flushing new logs as a group pays off.
     static final int GROUP_FLUSH_THRESHOLD = 16;
 
-    /// Most that are flushed together: their acknowledgements wait for each other.
+    /// The maximum number of logs in a group flush. Their acknowledgements all wait for the whole
+    /// group.
     private static final int MAX_GROUP_SIZE = 1_000;
 
     private final Executor executor;
@@ -40,31 +42,35 @@ public final class FlushScheduler {
     private final ArrayDeque<Client> waiting = new ArrayDeque<>();
     private int usedSlots;
 
-    /// Begun, and to be run by the next flush of many, which needs no slot: there is one at a time.
+    /// The flushes waiting for the next group flush. A group flush needs no slot, because only one
+    /// runs at a time.
     private final ArrayDeque<GroupedFlush> groupQueue = new ArrayDeque<>(); // guarded by lock
 
     private boolean isGroupFlushRunning; // guarded by lock
 
     private record GroupedFlush(FlushTicket flush, Runnable onComplete) {}
 
-    /// @param executor run flushes, and the turns that follow them; never interrupted
-    /// @param maxSlots flushes at a time
+    /// Creates a scheduler that does not time flushes and runs the flushes of a group one by one.
+    ///
+    /// @param executor runs flushes and the mailbox turns that follow them; its threads must never
+    ///   be interrupted
+    /// @param maxSlots the maximum number of concurrent flushes
     public FlushScheduler(Executor executor, int maxSlots) {
         this(executor, maxSlots, Runnable::run, flushes -> flushes.forEach(Runnable::run));
     }
 
-    /// @param executor run flushes, and the turns that follow them; more than `slotsMax`, so that
-    ///   no flush waits for a turn; never interrupted
-    /// @param maxSlots flushes at a time
-    /// @param timer runs each flush, and sees how long it takes
-    /// @param groupFlusher flushes many logs that gain by it at once
+    /// @param executor runs flushes and the mailbox turns that follow them; needs more than
+    ///   `maxSlots` threads, so that no flush waits for a turn, and they must never be interrupted
+    /// @param maxSlots the maximum number of concurrent flushes, at least 1
+    /// @param timer runs each flush and measures its duration
+    /// @param groupFlusher flushes a group of logs at once
     public FlushScheduler(
             Executor executor,
             int maxSlots,
             Consumer<Runnable> timer,
             Consumer<List<FlushTicket>> groupFlusher) {
         if (maxSlots < 1) {
-            throw new IllegalArgumentException("slotsMax " + maxSlots + " < 1");
+            throw new IllegalArgumentException("maxSlots must be at least 1, but is " + maxSlots);
         }
         this.executor = executor;
         this.timer = timer;
@@ -72,9 +78,9 @@ public final class FlushScheduler {
         this.maxSlots = maxSlots;
     }
 
-    /// Asks for a slot.
+    /// Requests a flush slot.
     ///
-    /// @return `true` if the client has one now; `false` if it stands in line
+    /// @return `true` if the client now holds a slot; `false` if it was queued
     public boolean request(Client client) {
         synchronized (lock) {
             if (usedSlots < maxSlots) {
@@ -86,9 +92,10 @@ public final class FlushScheduler {
         }
     }
 
-    /// Runs the flush for which the caller has a slot.
+    /// Runs a flush on the executor and then releases the slot, which the caller must hold.
     ///
-    /// @param onComplete runs on the same thread, however the flush ended, with the slot free again
+    /// @param onComplete runs on the flush thread after the slot is released, whether or not the
+    ///   flush succeeded
     public void run(Runnable flush, Runnable onComplete) {
         executor.execute(
                 () -> {
@@ -101,8 +108,9 @@ public final class FlushScheduler {
                 });
     }
 
-    /// The same for a flush that gains by others. Where many logs wait, theirs are gathered: each
-    /// gives its slot to the next in line at once, and one flush makes all of them durable.
+    /// Like [#run], for a flush that is cheaper as part of a group. If many logs are waiting or a
+    /// group flush is running, the flush joins the next group and its slot is released immediately.
+    /// One group flush then makes all those logs durable.
     public void runInGroup(FlushTicket flush, Runnable onComplete) {
         var joinsGroup = false;
         var startsGroup = false;
@@ -154,7 +162,7 @@ public final class FlushScheduler {
         }
     }
 
-    /// Gives a slot back, to the next in line.
+    /// Releases a slot and grants it to the next waiting client.
     public void release() {
         Client next;
         synchronized (lock) {

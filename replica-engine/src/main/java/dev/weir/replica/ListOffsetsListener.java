@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-/// Hears of one question for an offset, once. Threading as [FetchListener].
+/// Receives the outcome of one list-offsets request, exactly once. Called on the same threads as
+/// [FetchListener], and must not block.
 @FunctionalInterface
 public interface ListOffsetsListener {
 

@@ -5,13 +5,15 @@ import dev.weir.replica.core.NotLeaderHint;
 
 import java.util.OptionalLong;
 
-/// The answer to one question for an offset.
+/// The result of a list-offsets request for one partition: an offset or an error.
 public sealed interface ListOffsetsOutcome {
 
-    /// The offset asked for.
+    /// The requested offset.
     ///
-    /// @param timestampMs of the record at `offset`, for a question by time that found one
-    /// @param leaderEpoch the leader's; of the end of an epoch, the epoch that ends there
+    /// @param timestampMs the timestamp of the record at `offset`, if a lookup by timestamp found
+    ///   one
+    /// @param leaderEpoch the current leader epoch; for an end-of-epoch query, the epoch that ends
+    ///   at `offset`
     record Found(
             long offset,
             OptionalLong timestampMs,
@@ -20,30 +22,31 @@ public sealed interface ListOffsetsOutcome {
             long highWatermark)
             implements ListOffsetsOutcome {}
 
-    /// There is no such offset: the question names an epoch that is yet to come.
+    /// There is no such offset, because the requested leader epoch is newer than the current one.
     record Unknown() implements ListOffsetsOutcome {}
 
-    /// NOT_LEADER.
+    /// NOT_LEADER: this replica is not the leader, or the request has a newer leader epoch than the
+    /// replica.
     record Rejected(NotLeaderHint hint) implements ListOffsetsOutcome {}
 
-    /// HIGH_WATERMARK_NOT_READY: the leader is so new that its high watermark may still lie below
-    /// offsets that readers have seen. Retry soon.
+    /// HIGH_WATERMARK_NOT_READY: the leader was elected so recently that its high watermark may
+    /// still be below offsets that consumers have seen. The client should retry shortly.
     record HighWatermarkNotReady() implements ListOffsetsOutcome {}
 
-    /// Pressure: too many reads. Retry later.
+    /// Backpressure: too many reads are in progress. The client should retry later.
     record Overloaded(String resource) implements ListOffsetsOutcome {}
 
-    /// STORED_BATCH_CORRUPT: the search met bytes that are not what was written.
+    /// STORED_BATCH_CORRUPT: the lookup encountered corrupt data.
     ///
-    /// @param reason fit for the asker: names no file
+    /// @param reason safe to send to the client; contains no file name
     record Corrupt(String reason) implements ListOffsetsOutcome {}
 
-    /// LOG_DIR_OFFLINE.
+    /// LOG_DIR_OFFLINE: the log cannot be read.
     record LogDirOffline(String reason) implements ListOffsetsOutcome {}
 
-    /// INTERNAL_ERROR: a defect, which the node's log has.
+    /// INTERNAL_ERROR: an unexpected error, whose details are in the node's application log.
     record Failed() implements ListOffsetsOutcome {}
 
-    /// The topic was deleted, or the node shuts down.
+    /// The topic was deleted or the node is shutting down.
     record Closed() implements ListOffsetsOutcome {}
 }

@@ -14,58 +14,62 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/// One partition's replica on this node.
+/// This node's replica of one partition. Handles produce, fetch and list-offsets requests and
+/// reports the replica's state.
 ///
-/// **Threading:** every method may be called by any thread and none blocks. On a gRPC event loop
-/// the work is done inline when the partition is idle; elsewhere it is queued.
+/// Thread-safe; no method blocks. On a gRPC event loop, work runs inline if the partition is idle;
+/// otherwise it is queued in the partition's mailbox.
 public interface Partition {
 
-    /// Which partition this is.
+    /// Returns the topic id and partition index.
     TopicIdPartition id();
 
-    /// Appends a batch and answers under its acks rule. The batch is checked, CRC included, on the
-    /// calling thread before anything is queued; a full queue answers `Overloaded`.
+    /// Appends a batch and completes the listener as the request's `acks` requires. The batch is
+    /// validated, including its CRC, on the calling thread before it is queued. If the queue is
+    /// full, the outcome is `Overloaded`.
     void produce(ProduceParams command, ProduceListener listener);
 
-    /// Reads committed records. Data in memory is answered before this returns, on the calling
-    /// thread; cold data by a reader thread; what waits, when something is committed.
+    /// Reads committed records. Data in memory is delivered on the calling thread before this
+    /// method returns, and data on disk by a reader thread. A delayed fetch completes when new
+    /// records are committed.
     PendingFetch fetch(FetchParams command, FetchListener listener);
 
-    /// Answers where a position is. A leader that is the only in-sync replica first waits up to one
-    /// second for a pending flush, unless the answer does not depend on the high watermark.
+    /// Looks up an offset. A leader that is the only in-sync replica first waits up to one second
+    /// for a pending flush, unless the result does not depend on the high watermark.
     ///
-    /// @param leaderEpoch highest leader epoch the asker has seen; a lower leader refuses
+    /// @param leaderEpoch the highest leader epoch that the client has seen; a replica with a lower
+    ///   epoch rejects the request
     void listOffsets(OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener);
 
-    /// What the replica knows of its partition, for whoever asks why it is as it is. Costs the
-    /// partition nothing while nobody asks.
+    /// Returns the replica's detailed state, for diagnostics. The report is built only on demand.
     ///
-    /// @return completed by the partition's owner, whom what hangs on it must not hold up; with a
-    ///   `RejectedExecutionException` if the queue is full
+    /// @return a future that is completed on the partition's mailbox thread, which dependent stages
+    ///   must not block; it fails with `RejectedExecutionException` if the queue is full
     CompletableFuture<ReplicaReport> report();
 
-    /// What the log has at an offset, committed or not.
+    /// Returns what the log contains at an offset, whether or not it is committed.
     ///
-    /// @return completed by a reader thread; with a `RejectedExecutionException` if there are too
-    ///   many reads
+    /// @return a future that is completed by a reader thread; it fails with
+    ///   `RejectedExecutionException` if too many reads are in progress
     CompletableFuture<OffsetInspection> contentAt(long offset);
 
-    /// The producers that it remembers, the longest idle first: empty if the log cannot be opened.
+    /// Returns the producers in the partition's producer state, longest idle first. The list is
+    /// empty if the log cannot be opened.
     ///
-    /// @return completed by the partition's owner; with a `RejectedExecutionException` if the queue
-    ///   is full, or the log is being cut
+    /// @return a future that is completed on the partition's mailbox thread; it fails with
+    ///   `RejectedExecutionException` if the queue is full or the log is being truncated
     default CompletableFuture<List<ActiveProducer>> producers() {
         return CompletableFuture.completedFuture(List.of());
     }
 
-    /// What it takes of the disk, and how fast that grows.
+    /// A replica's disk usage and write rate.
     ///
-    /// @param sizeBytes of all records that are kept
-    /// @param bytesPerSecond that were written in the last minute
-    /// @param lastWriteMs wall time; empty if there is no record
+    /// @param sizeBytes the size of all retained records
+    /// @param bytesPerSecond the write rate over the last minute
+    /// @param lastWriteMs the wall-clock time of the last write; empty if the log has no records
     record Usage(long sizeBytes, long bytesPerSecond, OptionalLong lastWriteMs) {}
 
-    /// Its [Usage]; empty if the log cannot be opened.
+    /// Returns the replica's [Usage], or empty if the log cannot be opened.
     default CompletableFuture<Optional<Usage>> usage() {
         return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -75,29 +79,31 @@ public interface Partition {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
-    /// Whether it holds records that nobody has looked at yet: then [#status] does not know where
-    /// they begin and end.
+    /// Returns whether the replica has records but its log has not been opened yet. In that case
+    /// [#status] does not have its start and end offsets.
     default boolean isUnopened() {
         return false;
     }
 
-    /// Whether this node leads it and takes produces. Asked for each batch, so it costs less than
-    /// [#status].
+    /// Returns whether this node is the leader and accepts produce requests. Cheaper than
+    /// [#status], because it is called for every batch.
     default boolean isLeader() {
         return status().leading();
     }
 
-    /// Whether the replica here has heard that it leads in this epoch, so that it takes produces
-    /// that name it: it was elected a moment earlier. Once it no longer does, it never will again.
+    /// Returns whether this replica has become the leader in `leaderEpoch`, and so accepts produce
+    /// requests for that epoch. This happens shortly after the election. Once the result has
+    /// changed back to `false`, it stays `false`.
     default boolean isLeaderInEpoch(int leaderEpoch) {
         var status = status();
         return status.leading() && status.leaderEpoch() == leaderEpoch;
     }
 
-    /// The last published state. May lag the owner by the current turn.
+    /// Returns the last published state. It does not include changes made by a mailbox turn that is
+    /// still running.
     PartitionStatus status();
 
-    /// This replica's condition, as reported to the controller.
+    /// Returns the replica's fault as reported to the controller, or empty if it is healthy.
     default Optional<PartitionStatus.Fault> fault() {
         return status().fault();
     }

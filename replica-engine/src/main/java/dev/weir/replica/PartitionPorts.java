@@ -3,21 +3,22 @@ package dev.weir.replica;
 
 import java.util.function.LongConsumer;
 
-/// Where a partition reaches beyond its replica.
+/// The outbound dependencies of a replica: its connections to other replicas and to the controller,
+/// and a callback for memory accounting.
 ///
-/// @param links to the other replicas
-/// @param controller to the controller
-/// @param onBytesHeld told of bytes of produces that followers are still to be sent: how many, when
-///   they begin to be kept for that; the same, negative, when they are not kept any more. Any
-///   thread; must not block or do others' work
+/// @param links sends messages to the other replicas
+/// @param controller sends requests to the controller
+/// @param onBytesHeld called with the size of produced data that is retained to be sent to
+///   followers, and with the negated size when it is released. May be called on any thread; must
+///   not block or run unrelated work
 public record PartitionPorts(
         ReplicaLinks links, ReplicaControllerChannel controller, LongConsumer onBytesHeld) {
 
-    /// Leads nowhere: everything is lost, nothing is admitted.
+    /// Ports that discard all messages and are never writable.
     public static final PartitionPorts NONE =
             new PartitionPorts(ReplicaLinks.NONE, ReplicaControllerChannel.NONE);
 
-    /// Ports of a node that does not count its memory.
+    /// Creates ports without memory accounting.
     public PartitionPorts(ReplicaLinks links, ReplicaControllerChannel controller) {
         this(links, controller, _ -> {});
     }

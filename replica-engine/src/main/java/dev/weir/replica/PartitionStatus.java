@@ -6,19 +6,20 @@ import dev.weir.common.TopicIdPartition;
 import java.util.List;
 import java.util.Optional;
 
-/// A partition as its owner last published it. Immutable.
+/// An immutable snapshot of a replica's leadership, offsets and health, as last published by the
+/// replica.
 ///
-/// @param leaderId node that leads, or [dev.weir.replica.core.PartitionAssignment#NO_LEADER]
-/// @param leading this node leads and takes produces
-/// @param logStartOffset inclusive
-/// @param highWatermark exclusive end of what may be read
-/// @param durableEndOffset exclusive end of what is on this node's stable storage
-/// @param logEndOffset exclusive end of the local log
-/// @param offlineReason why the partition takes no calls, when it does not
-/// @param isAheadOfLeader it has committed records that its leader lacks, keeps them and does not
-///   follow
-/// @param isDiskFull whether records were refused just now for want of room
-/// @param isCorrupt whether some of what it stored is known not to be what was written
+/// @param leaderId the leader's node id, or [dev.weir.replica.core.PartitionAssignment#NO_LEADER]
+/// @param leading whether this node is the leader and accepts produce requests
+/// @param logStartOffset the first readable offset, inclusive
+/// @param highWatermark the end of the readable records, exclusive
+/// @param durableEndOffset the end of the records on this node's stable storage, exclusive
+/// @param logEndOffset the end of the local log, exclusive
+/// @param offlineReason why the replica is offline; empty if it is online
+/// @param isAheadOfLeader whether the replica has committed records that its leader lacks, in which
+///   case it keeps them and does not replicate
+/// @param isDiskFull whether an append was recently rejected for lack of space
+/// @param isCorrupt whether some of the stored data is known to be corrupt
 public record PartitionStatus(
         TopicIdPartition id,
         int leaderId,
@@ -36,21 +37,21 @@ public record PartitionStatus(
         boolean isDiskFull,
         boolean isCorrupt) {
 
-    /// What can be wrong with a replica, the worst first.
+    /// The faults that a replica can have, most severe first.
     public enum Fault {
-        /// It takes no calls because files of its log are missing or corrupt.
+        /// The replica is offline because log files are missing or corrupt.
         LOST,
-        /// It takes no calls.
+        /// The replica is offline.
         OFFLINE,
-        /// Its log was quarantined, and it has not been in sync since.
+        /// The replica's log was quarantined, and the replica has not been in sync since.
         REFILLING,
-        /// It takes no more records.
+        /// The replica rejects appends for lack of space.
         FULL,
-        /// Some of what it stored is not what was written.
+        /// Some of the stored data is corrupt.
         DAMAGED
     }
 
-    /// What is wrong with it.
+    /// Returns the most severe fault that this status shows, or empty if there is none.
     public Optional<Fault> fault() {
         if (offlineReason.isPresent()) {
             return Optional.of(Fault.OFFLINE);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-/// A fetch that may still be waiting.
+/// A handle for cancelling a fetch that may still be waiting for records.
 public interface PendingFetch {
 
-    /// Withdraws it.
+    /// Cancels the fetch. Thread-safe; a second call has no effect.
     ///
-    /// **Threading:** any thread; a second call does nothing.
-    ///
-    /// @return `true` if the listener will never be called; `false` if it was, or is about to be
+    /// @return `true` if the listener will never be called; `false` if it has been called or is
+    ///   about to be
     boolean cancel();
 }

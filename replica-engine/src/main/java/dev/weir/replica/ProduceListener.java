@@ -3,18 +3,19 @@ package dev.weir.replica;
 
 import dev.weir.replica.core.ProduceOutcome;
 
-/// Hears of one produce.
+/// Receives the outcome of one produce request, and is notified when the batch's buffer can be
+/// reused.
 ///
-/// **Threading:** called on the caller's thread (refusals found before the mailbox), or on whatever
-/// thread drained the partition: an event loop, a worker. Must not block. What it offers to a
-/// mailbox runs after the current turn.
+/// Called on the caller's thread for requests that are rejected before they are queued, and
+/// otherwise on the event loop or worker thread that drains the partition's mailbox. Must not
+/// block. Any task that it submits to a mailbox runs after the current turn.
 public interface ProduceListener {
 
-    /// The bytes are not needed any more: the buffer may be re-used. Called once: when they are
-    /// copied, possibly long before [#onOutcome]; or right after it where they never were, so that
-    /// whoever hears of the refusal can still use them.
+    /// Called once, when the batch's buffer may be reused. This is as soon as the bytes have been
+    /// copied, possibly long before [#onOutcome]. If they were never copied, it is right after
+    /// [#onOutcome], so that the code that handles the rejection can still use them.
     default void onBatchReleased() {}
 
-    /// The answer. Called once.
+    /// Called once with the outcome.
     void onOutcome(ProduceOutcome outcome);
 }

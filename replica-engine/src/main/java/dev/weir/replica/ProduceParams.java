@@ -6,16 +6,16 @@ import dev.weir.replica.core.Acks;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// One batch for one partition.
+/// The parameters of a request to append one record batch to a partition.
 ///
-/// @param batch exactly one record batch, format v2, between position and limit; big-endian and
-///   writable, because base offset and leader epoch are stamped into it. Not checked yet. Must stay
-///   as it is until [ProduceListener#onBatchReleased]
-/// @param leaderEpoch when present, any other epoch of the leader is a refusal
-/// @param deadlineMs monotonic time, in milliseconds, after which an appended batch that is not yet
-///   committed is answered with `TimedOut`
-/// @param keepsOffsets the batch is taken only if the log ends where it begins, and may lack
-///   offsets
+/// @param batch exactly one record batch in format v2, between position and limit, not yet
+///   validated. Must be big-endian and writable, because the base offset and leader epoch are
+///   written into it. The caller must not modify it until [ProduceListener#onBatchReleased]
+/// @param leaderEpoch if present, the request is rejected unless the leader has exactly this epoch
+/// @param deadlineMs the monotonic time in milliseconds after which a batch that is appended but
+///   not committed completes with `TimedOut`
+/// @param keepsOffsets whether the batch keeps its own offsets, which may have gaps; it is then
+///   accepted only if its base offset equals the log end offset
 public record ProduceParams(
         ByteBuffer batch,
         Acks acks,
@@ -23,7 +23,7 @@ public record ProduceParams(
         long deadlineMs,
         boolean keepsOffsets) {
 
-    /// A batch that gets its offsets from the leader.
+    /// Creates the parameters for a batch whose offsets the leader assigns.
     public ProduceParams(ByteBuffer batch, Acks acks, OptionalInt leaderEpoch, long deadlineMs) {
         this(batch, acks, leaderEpoch, deadlineMs, false);
     }

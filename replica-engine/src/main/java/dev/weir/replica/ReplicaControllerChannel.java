@@ -4,25 +4,28 @@ package dev.weir.replica;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaEffect;
 
-/// The way from this node's replicas to the controller. Answers come through
-/// [LocalPartition#isrAnswered][dev.weir.replica.shell.LocalPartition#onIsrResponse] and with the
-/// image; one that never comes does no harm, because the partition asks again.
+/// Sends requests from this node's replicas to the controller, such as ISR changes.
 ///
-/// **Threading:** any thread; nothing here blocks or calls back before it has returned.
+/// Responses arrive through
+/// [LocalPartition#onIsrResponse][dev.weir.replica.shell.LocalPartition#onIsrResponse] or as a new
+/// metadata image. A lost response is harmless, because the replica retries.
+///
+/// Thread-safe. No method blocks or invokes a callback before it returns.
 public interface ReplicaControllerChannel {
 
-    /// Proposes an in-sync set (AlterPartition). A retry repeats the same bytes.
+    /// Proposes a new ISR, like Kafka's AlterPartition. A retry sends an identical request.
     void proposeIsr(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal);
 
-    /// Reports that all members hold durably what a change to `fsync` found. The image answers.
+    /// Reports that, after the topic's durability changed to `fsync`, all members have flushed the
+    /// records that existed at the time of the change. The result arrives in a metadata image.
     void confirmFsync(TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation);
 
-    /// Reports that a partition's leader lacks committed records that the replica here has. The
-    /// image answers, with another leader.
+    /// Reports that the partition's leader lacks committed records that this replica has. The
+    /// result arrives as a metadata image with a different leader.
     void reportIncompleteLeader(
             TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader report);
 
-    /// Loses everything.
+    /// A channel that discards all requests.
     ReplicaControllerChannel NONE =
             new ReplicaControllerChannel() {
                 @Override

@@ -8,40 +8,42 @@ import dev.weir.replica.core.ReplicationLane;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/// The way from this node's replicas to those on other nodes.
+/// Sends replication messages from this node's replicas to replicas on other nodes.
 ///
-/// What arrives goes to [LocalPartition#receive][dev.weir.replica.shell.LocalPartition#receive]; a
-/// connection that ended, to
-/// [LocalPartition#linkBroken][dev.weir.replica.shell.LocalPartition#onLinkBroken] of every
-/// partition.
+/// The implementation passes incoming messages to
+/// [LocalPartition#receive][dev.weir.replica.shell.LocalPartition#receive], and reports a closed
+/// connection to [LocalPartition#onLinkBroken][dev.weir.replica.shell.LocalPartition#onLinkBroken]
+/// of every partition.
 ///
-/// **Threading:** any thread; nothing here blocks or calls back before it has returned.
+/// Thread-safe. No method blocks or invokes a callback before it returns.
 public interface ReplicaLinks {
 
-    /// Sends, or loses, a message. Those of one node and lane arrive in order.
+    /// Sends a message without a delivery guarantee. Messages to the same node on the same lane
+    /// arrive in order.
     ///
-    /// @param message bytes that it carries are the link's from now on: it releases them once,
-    ///   whether they were sent or not
+    /// @param message the link takes ownership of any batches in it and releases them once, whether
+    ///   or not they were sent
     void send(int toNode, ReplicationLane lane, TopicIdPartition partition, ReplicaMessage message);
 
-    /// Whether pushes may go out on a lane now.
+    /// Returns whether batches may be pushed on a lane now.
     ///
-    /// @param onWritable runs once, on any thread, when they may again; only if the answer is
-    ///   `false`
+    /// @param onWritable if the result is `false`, runs once, on any thread, when the lane is
+    ///   writable again
     boolean isWritable(int toNode, ReplicationLane lane, Runnable onWritable);
 
-    /// Reads committed batches from another node's replica: for what is damaged here.
+    /// Reads committed batches from another node's replica, to repair corruption in the local log.
     ///
-    /// @param offset in the first batch
-    /// @param maxBytes most bytes, except for the first batch
-    /// @return fails if that node does not give them out
+    /// @param offset an offset within the first batch to read
+    /// @param maxBytes the maximum size of the result; the first batch is returned even if it is
+    ///   larger
+    /// @return a future that fails if that node does not serve the batches
     default CompletableFuture<ByteBuffer> readFromReplica(
             int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
         return CompletableFuture.failedFuture(
-                new IllegalStateException("no way to node " + fromNode));
+                new IllegalStateException("no connection to node " + fromNode));
     }
 
-    /// Loses everything.
+    /// Links that discard all messages and are never writable.
     ReplicaLinks NONE =
             new ReplicaLinks() {
                 @Override

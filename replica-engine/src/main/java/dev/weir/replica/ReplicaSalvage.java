@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
-/// The steps of salvaging a partition that run on one of its replicas (ADR 26).
+/// The per-replica steps of a salvage, which rebuilds a partition from the readable data left on
+/// its replicas (ADR 26).
 ///
 /// Thread-safe; no method blocks. A step that cannot be done fails its future with an exception
 /// whose message names the cause.
@@ -18,7 +19,8 @@ public interface ReplicaSalvage {
 
     /// The remaining contents of a replica.
     ///
-    /// @param hasLostData whether its log is refused, or was quarantined and is not refilled yet
+    /// @param hasLostData whether its log fails to open, or was quarantined and has not been
+    ///   replicated again yet
     /// @param logs its log and its pending quarantined logs
     record Scan(boolean hasLostData, List<SalvageSummary> logs) {}
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node's other parts see of its replicas: [dev.weir.replica.Partition] takes records, gives
-/// them, and says how it stands.
+/// The API through which the rest of a node uses its partition replicas.
+/// [dev.weir.replica.Partition] handles produce, fetch and list-offsets requests and reports the
+/// replica's status.
 ///
-/// `core` decides, `shell` carries out, `storage` has the data directories. Must not see gRPC,
-/// protobuf or the metadata quorum.
+/// The subpackage `core` holds the replication state machine, `shell` executes its effects, and
+/// `storage` manages the data directories. This package must not depend on gRPC, protobuf or the
+/// metadata quorum.
 @NullMarked
 package dev.weir.replica;
 

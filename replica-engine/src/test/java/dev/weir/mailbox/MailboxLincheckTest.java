@@ -8,12 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Model checking: every interleaving that the checker finds, of a few offers.
+/// Model-checks [Mailbox] with Lincheck, which explores the thread interleavings of a few
+/// concurrent offers.
 class MailboxLincheckTest {
 
     private static final int INVOCATIONS = 150;
 
-    /// Plain fields: two owners at a time, or a missing happens-before, show as a wrong sum.
+    /// Sums events in non-volatile fields, so that overlapping turns or a missing happens-before
+    /// edge produce a wrong sum.
     private static final class SummingHandler implements MailboxHandler<Integer> {
         private int total;
         private int events;
@@ -63,7 +65,7 @@ class MailboxLincheckTest {
                     mailbox.offerInline(2);
                     join(other);
                     runAll(workers);
-                    check(!sum.broken, "a turn was shared");
+                    check(!sum.broken, "two turns overlapped");
                     check(sum.total == 3, "an event was lost");
                 });
     }
@@ -81,17 +83,17 @@ class MailboxLincheckTest {
         runAll(workers);
 
         accepted.addAll(acceptedByOther);
-        check(!sum.broken, "a turn was shared");
-        check(sum.events == accepted.size(), "taken is not accepted");
+        check(!sum.broken, "two turns overlapped");
+        check(sum.events == accepted.size(), "the numbers of processed and accepted events differ");
         var total = 0;
         for (var event : accepted) {
             total += event;
         }
-        check(sum.total == total, "other events were taken");
-        check(mailbox.size() == 0, "something waits");
+        check(sum.total == total, "the processed events are not the accepted ones");
+        check(mailbox.size() == 0, "the mailbox is not empty");
     }
 
-    /// Nothing of an assertion library: the checker would explore it, too.
+    /// Avoids an assertion library, whose code Lincheck would explore too.
     private static void check(boolean condition, String broken) {
         if (!condition) {
             throw new AssertionError(broken);

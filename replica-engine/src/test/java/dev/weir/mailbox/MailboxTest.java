@@ -14,12 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
+/// Tests the ordering, capacity and turn limits of [Mailbox]. A turn is one run of a mailbox. Most
+/// tests run the worker tasks explicitly.
 class MailboxTest {
 
     private final ArrayDeque<Runnable> workers = new ArrayDeque<>();
     private final List<String> processed = new ArrayList<>();
 
-    /// Writes down what happens, and does what a test wants done at the end of a turn.
+    /// Records each callback and runs a test-supplied action at the end of each turn.
     private final class RecordingHandler implements MailboxHandler<String> {
         private final String name;
         private Consumer<List<String>> atEnd = _ -> {};
@@ -77,7 +79,7 @@ class MailboxTest {
         mailbox.post("3");
         mailbox.postInline("4");
 
-        // A worker was on its way for the third, and has both.
+        // Event 3 has already scheduled a worker, which also processes event 4.
         assertThat(processed).containsExactly("a2", "aend");
         workers.remove().run();
         assertThat(processed).containsExactly("a2", "aend", "a3", "a4", "aend");

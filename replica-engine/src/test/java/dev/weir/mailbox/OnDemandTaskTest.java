@@ -11,13 +11,14 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests that an [OnDemandTask] runs only after a wake-up and while there is work.
 class OnDemandTaskTest {
 
     private static final long PERIOD_MS = 1;
 
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1);
 
-    /// What is left to do; a round does one.
+    /// The remaining units of work. Each run completes one.
     private final AtomicInteger work = new AtomicInteger();
 
     private final AtomicInteger rounds = new AtomicInteger();
@@ -123,7 +124,7 @@ class OnDemandTaskTest {
         assertThat(finalRunCount()).isZero();
     }
 
-    /// A round that does the last of the work is followed by none.
+    /// Waits until all work is done. No further run follows the one that completes it.
     private void awaitIdle() throws InterruptedException {
         while (work.get() > 0) {
             var passed = new CountDownLatch(1);

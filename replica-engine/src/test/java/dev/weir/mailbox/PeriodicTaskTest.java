@@ -13,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
+/// Tests that a [PeriodicTask] keeps running after failures.
 class PeriodicTaskTest {
 
     private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();

@@ -10,7 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
-/// The package rules of this module.
+/// Enforces the dependency rules of the replica engine and its packages with ArchUnit.
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES =
@@ -32,7 +32,7 @@ class ArchitectureTest {
                         "java..",
                         "org.jspecify.annotations",
                         "org.slf4j..")
-                .because("what is decided does not depend on who asked in which words")
+                .because("replication logic must not depend on a wire protocol")
                 .check(CLASSES);
     }
 
@@ -45,7 +45,7 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.weir.mailbox", "java..", "org.jspecify.annotations", "org.slf4j..")
-                .because("it is the one place where ownership of a partition is decided")
+                .because("the mailbox alone determines which thread owns a partition")
                 .check(CLASSES);
     }
 
@@ -67,7 +67,9 @@ class ArchitectureTest {
                         "java.util.function",
                         "java.util.stream",
                         "org.jspecify.annotations")
-                .because("decisions run unchanged in the simulator: no I/O, thread, lock or buffer")
+                .because(
+                        "the core runs unchanged in the simulator, so it must not use I/O, threads,"
+                                + " locks or buffers")
                 .check(CLASSES);
     }
 
@@ -89,7 +91,7 @@ class ArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .areAssignableTo(Thread.class)
-                .because("same state, same event, same effects")
+                .because("the same state and event must produce the same effects")
                 .check(CLASSES);
     }
 }

@@ -12,6 +12,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests how [FlushScheduler] limits, orders and groups flushes, using an executor whose tasks the
+/// test runs by hand.
 class FlushSchedulerTest {
 
     private final ArrayDeque<Runnable> threads = new ArrayDeque<>();
@@ -86,7 +88,7 @@ class FlushSchedulerTest {
 
         @Override
         public void run() {
-            throw new AssertionError("alone");
+            throw new AssertionError("the flush ran outside its group");
         }
 
         @Override

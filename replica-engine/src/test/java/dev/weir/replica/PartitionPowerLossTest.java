@@ -21,20 +21,22 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Random interleavings of produces, retries, flushes, ticks, settings, reads and power losses
-/// against a plain model: offset → value of everything that was ever acknowledged at `fsync` or
-/// ever shown to a reader.
+/// Tests that a single-replica partition loses no acknowledged record in a power loss.
+///
+/// Runs random interleavings of produce requests, retries, flushes, ticks, durability changes,
+/// reads and power losses. The model maps offset to value for every record that was acknowledged
+/// with durability `fsync` or returned to a reader.
 class PartitionPowerLossTest {
 
     private static final int STEPS = 400;
     private static final long PRODUCER_ID = 7;
 
-    /// What is promised, over all lives of the partition.
+    /// The values acknowledged with durability `fsync`, by offset, across all restarts.
     private final TreeMap<Long, String> acknowledged = new TreeMap<>();
 
     private final TreeMap<Long, String> consumed = new TreeMap<>();
 
-    /// Sequence → value and, once acknowledged, offset.
+    /// The values sent, by sequence number. `offsets` has their offsets once they are acknowledged.
     private final Map<Integer, String> sent = new HashMap<>();
 
     private final Map<Integer, Long> offsets = new HashMap<>();
@@ -59,8 +61,8 @@ class PartitionPowerLossTest {
             }
         }
         powerLoss(CrashPolicy.none());
-        assertThat(acknowledged).as("seed %d acknowledged nothing", seed).isNotEmpty();
-        assertThat(losses).as("seed %d lost no power", seed).isPositive();
+        assertThat(acknowledged).as("records acknowledged with seed %d", seed).isNotEmpty();
+        assertThat(losses).as("power losses with seed %d", seed).isPositive();
     }
 
     private void act() {
@@ -76,7 +78,8 @@ class PartitionPowerLossTest {
             case 14 -> fixture.tick();
             case 15, 16 -> readAll();
             case 17 -> {
-                // Only now and then: a level below fsync takes the promise away.
+                // Keep this rare, because a durability below `fsync` suspends the guarantee under
+                // test.
                 if (random.nextInt(6) == 0) {
                     changeDurability();
                 }
@@ -93,7 +96,7 @@ class PartitionPowerLossTest {
         assertThat(status.offlineReason()).isEmpty();
     }
 
-    /// The producer's next batch; five at most are unanswered.
+    /// Sends the producer's next batch, unless five are already in flight.
     private void produceNext() {
         if (nextSequence - firstUnacknowledged() >= 5) {
             return;
@@ -103,7 +106,7 @@ class PartitionPowerLossTest {
         send(sequence);
     }
 
-    /// A retry of something that is not answered, or was answered lately.
+    /// Resends one of the last five batches, whether or not it was acknowledged.
     private void produceAgain() {
         if (nextSequence > 0) {
             send(Math.max(0, nextSequence - 1 - random.nextInt(5)));
@@ -128,7 +131,7 @@ class PartitionPowerLossTest {
     }
 
     private void onOutcome(PartitionFixture from, int sequence, ProduceOutcome outcome) {
-        assertThat(from).as("answered by a machine that is off").isSameAs(fixture);
+        assertThat(from).as("the response must come from the running partition").isSameAs(fixture);
         switch (outcome) {
             case ProduceOutcome.Accepted(var receipt) -> {
                 var known = offsets.putIfAbsent(sequence, receipt.baseOffset());
@@ -139,9 +142,10 @@ class PartitionPowerLossTest {
                     acknowledged.put(receipt.baseOffset(), sent.get(sequence));
                 }
             }
-            // A batch that the log lost before it was acknowledged leaves a gap for those behind.
+            // If the log lost an unacknowledged batch, later batches have a sequence gap.
             case ProduceOutcome.OutOfOrderSequence _, ProduceOutcome.UnknownProducerId _ -> {}
-            case ProduceOutcome rejected -> throw new AssertionError("refused: " + rejected);
+            case ProduceOutcome rejected ->
+                    throw new AssertionError("unexpected rejection: " + rejected);
         }
     }
 
@@ -161,7 +165,9 @@ class PartitionPowerLossTest {
     private void check(TreeMap<Long, String> promised, long end) {
         promised.forEach(
                 (offset, value) -> {
-                    assertThat(offset).as("acknowledged, not shown").isLessThan(end);
+                    assertThat(offset)
+                            .as("an acknowledged record must be readable")
+                            .isLessThan(end);
                     assertThat(consumed.get(offset)).as("offset %d", offset).isEqualTo(value);
                 });
     }
@@ -174,7 +180,7 @@ class PartitionPowerLossTest {
         assertThat(fixture.partition.status().highWatermark()).isGreaterThanOrEqualTo(before);
     }
 
-    /// The machine goes off and comes back with what the policy leaves of all that was not synced.
+    /// Simulates a power loss and a restart. `policy` decides which unflushed data survives.
     private void powerLoss(CrashPolicy policy) {
         losses++;
         SimulatedDisk disk = fixture.disk.crashed(policy);
@@ -184,21 +190,26 @@ class PartitionPowerLossTest {
         var end = fixture.partition.status().logEndOffset();
         assertThat(fixture.partition.status().highWatermark()).isEqualTo(end);
         for (var promised : acknowledged.entrySet()) {
-            assertThat(promised.getKey()).as("acknowledged, lost").isLessThan(end);
+            assertThat(promised.getKey())
+                    .as("an acknowledged record must survive a power loss")
+                    .isLessThan(end);
         }
         if (weakened) {
-            // What was only replicated may be gone: the one copy lost its power.
+            // Records written with durability `replicated` may be lost, because the only replica
+            // lost power.
             consumed.tailMap(end, true).clear();
             offsets.values().removeIf(offset -> offset >= end);
         } else if (!consumed.isEmpty()) {
-            assertThat(consumed.lastKey()).as("shown, lost").isLessThan(end);
+            assertThat(consumed.lastKey())
+                    .as("a consumed record must survive a power loss")
+                    .isLessThan(end);
         }
         readAll();
         resend();
         weakened = durability == Durability.REPLICATED;
     }
 
-    /// The producer sends what was not acknowledged again, in order.
+    /// Resends all unacknowledged batches in order.
     private void resend() {
         List<Integer> unacknowledged = new ArrayList<>();
         for (var sequence = 0; sequence < nextSequence; sequence++) {
@@ -210,6 +221,8 @@ class PartitionPowerLossTest {
             send(sequence);
             fixture.settle();
         }
-        assertThat(offsets.keySet()).as("all resent ones are answered").containsAll(unacknowledged);
+        assertThat(offsets.keySet())
+                .as("all resent batches are acknowledged")
+                .containsAll(unacknowledged);
     }
 }

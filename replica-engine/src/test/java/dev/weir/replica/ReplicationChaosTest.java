@@ -21,13 +21,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
-/// Three replicas under everything that links, processes and power do, in an order drawn from a
-/// seed: what was acknowledged is there at the end, everywhere, once and in its place.
+/// Tests three replicas under a seeded random sequence of link faults, elections, process crashes
+/// and power losses. At the end, every replica must hold each acknowledged record exactly once, at
+/// its acknowledged offset.
 class ReplicationChaosTest {
 
     private static final int STEPS = 400;
 
-    /// Of all seeds.
+    /// The number of accepted produce requests, summed over all seeds.
     private static int accepted;
 
     private static int truncations;

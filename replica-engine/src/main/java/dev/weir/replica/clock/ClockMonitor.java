@@ -11,10 +11,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
-/// Asked by everything that deletes for age. Says in the node's log, once, when deleting stops and
-/// when it goes on.
+/// Monitors the node's wall clock and suspends time-based deletion while the clock appears to be
+/// wrong. All code that deletes data by age must check [#mayExpire] first. Logs once when deletion
+/// is suspended and once when it resumes.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class ClockMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClockMonitor.class);
@@ -26,38 +27,39 @@ public final class ClockMonitor {
     private final ClockAnomalyDetector detector;
     private Optional<ClockAnomaly> anomaly = Optional.empty();
 
-    /// @param lastWallMs the last time that the node knew before it started; empty: none
+    /// @param lastWallMs the last trusted wall-clock time before this start of the node; empty if
+    ///   there is none
     public ClockMonitor(OptionalLong lastWallMs, LongSupplier wallMs, LongSupplier monotonicMs) {
         this.wallMs = wallMs;
         this.monotonicMs = monotonicMs;
         this.detector = new ClockAnomalyDetector(lastWallMs, monotonicMs.getAsLong());
     }
 
-    /// Whether what is old by the node's clock may be deleted now.
+    /// Returns whether data may now be deleted by age, according to this node's wall clock.
     public boolean mayExpire() {
         return anomaly().isEmpty();
     }
 
-    /// Why nothing is deleted for its age now; empty if all is in order.
+    /// Checks the clock and returns why time-based deletion is suspended, or empty if it is not.
     public synchronized Optional<ClockAnomaly> anomaly() {
         var current = detector.check(wallMs.getAsLong(), monotonicMs.getAsLong());
         if (current.isPresent() && anomaly.isEmpty()) {
-            LOG.warn("Retention by time waits: {}", current.get().description());
+            LOG.warn("Time-based retention is suspended: {}", current.get().description());
         } else if (current.isEmpty() && anomaly.isPresent()) {
-            LOG.info("The clock is believed again: retention by time goes on");
+            LOG.info("The clock is trusted again; time-based retention has resumed");
         }
         anomaly = current;
         return current;
     }
 
-    /// Another node told what its clock shows.
+    /// Records the wall-clock time that another node reported.
     ///
-    /// @param atMs monotonic, of this node: when it showed that
+    /// @param atMs this node's monotonic time at which the peer's clock showed `peerWallMs`
     public synchronized void onPeerTime(int nodeId, long peerWallMs, long atMs) {
         detector.onPeerTime(nodeId, peerWallMs, atMs);
     }
 
-    /// The last time that was believed.
+    /// Returns the last wall-clock time that was trusted, in milliseconds since the Unix epoch.
     public synchronized long trustedWallMs() {
         return detector.trustedWallMs();
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Whether the node's clock may decide what is old enough to be deleted.
+/// Suspends time-based deletion while the node's wall clock appears to be wrong. `ClockMonitor` is
+/// the thread-safe entry point; the detection logic is in the subpackage `core`.
 @NullMarked
 package dev.weir.replica.clock;
 

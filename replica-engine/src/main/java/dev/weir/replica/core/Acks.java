@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// When a produce is answered.
+/// The acknowledgement level of a produce request, like Kafka's `acks` setting.
 public enum Acks {
-    /// Once the batch is appended or refused, but the answer promises nothing: senders that asked
-    /// for none are not told of an acceptance.
+    /// `acks=0`. The request completes once the batch is appended or rejected, but success is not
+    /// reported to the producer, so there is no guarantee.
     NONE,
-    /// When the leader has appended the batch. It can be lost with the leader.
+    /// `acks=1`. The request completes when the leader has appended the batch, which can be lost if
+    /// the leader fails.
     LEADER,
-    /// When the high watermark has passed the batch: every in-sync replica has it at the topic's
-    /// durability level.
+    /// `acks=all`. The request completes when the high watermark has passed the batch, so every
+    /// in-sync replica has it at the topic's durability level.
     ALL
 }

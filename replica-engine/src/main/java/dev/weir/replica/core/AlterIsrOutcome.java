@@ -3,14 +3,14 @@ package dev.weir.replica.core;
 
 import java.util.List;
 
-/// The controller's answer to a proposed ISR.
+/// The controller's response to a leader's proposal to change the ISR.
 public sealed interface AlterIsrOutcome {
 
-    /// It is committed.
+    /// The change is committed.
     ///
-    /// @param partitionEpoch the one that this change made
-    /// @param isr as committed
-    /// @param elr as committed with it
+    /// @param partitionEpoch the partition epoch after the change
+    /// @param isr the committed ISR
+    /// @param elr the ELR committed with it
     record Accepted(int leaderEpoch, int partitionEpoch, List<Integer> isr, List<Integer> elr)
             implements AlterIsrOutcome {
 
@@ -20,12 +20,13 @@ public sealed interface AlterIsrOutcome {
         }
     }
 
-    /// It was not taken. A copy of the proposal that is still on its way may yet be.
+    /// The proposal was rejected. A duplicate of it that is still in flight may yet be accepted.
     ///
-    /// @param ineligible because of a member that may not join, or of another incarnation of one
-    /// @param partitionEpoch the one that the proposal named
+    /// @param ineligible whether the cause is a member that may not join the ISR or has a different
+    ///   incarnation
+    /// @param partitionEpoch the partition epoch in the proposal
     record Rejected(boolean ineligible, int partitionEpoch) implements AlterIsrOutcome {}
 
-    /// Nobody knows: the controller was not reached, or did not answer.
+    /// The outcome is unknown, because the controller was unreachable or did not respond.
     record Unknown() implements AlterIsrOutcome {}
 }

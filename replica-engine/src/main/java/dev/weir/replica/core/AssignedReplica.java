@@ -3,14 +3,14 @@ package dev.weir.replica.core;
 
 import java.util.UUID;
 
-/// One replica of a partition, as the metadata image states it.
+/// One replica in a partition's assignment, as recorded in the cluster metadata.
 ///
-/// @param incarnation the process of its node that is registered, or [#UNREGISTERED]
-/// @param directoryId the directory that holds the replica
-/// @param eligible it may join the ISR: its node is unfenced and does not shut down, and its
-///   directory has not failed
+/// @param incarnation the id of the node's registered process, or [#UNREGISTERED]
+/// @param directoryId the data directory that holds the replica
+/// @param eligible whether the replica may join the ISR: its node is neither fenced nor shutting
+///   down, and its directory has not failed
 public record AssignedReplica(int nodeId, UUID incarnation, UUID directoryId, boolean eligible) {
 
-    /// No process of that node is registered.
+    /// The incarnation of a node that is not registered.
     public static final UUID UNREGISTERED = new UUID(0, 0);
 }

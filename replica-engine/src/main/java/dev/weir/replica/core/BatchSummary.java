@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// What the replica must know of a valid batch to decide about it.
+/// The header fields of a validated record batch that the leader needs to check its sequence and
+/// assign offsets.
 ///
-/// @param producerId [#NO_PRODUCER_ID] for an unsequenced batch
-/// @param baseSequence sequence of the first record; the others follow, and 0 follows 2^31-1
-/// @param recordCount how many offsets it takes, at least 1: more than it has records only where it
-///   keeps the offsets of another log
-/// @param maxTimestampMs largest record timestamp, milliseconds since the Unix epoch
+/// @param producerId the producer id, or [#NO_PRODUCER_ID] if the batch is not idempotent
+/// @param baseSequence the sequence number of the first record; sequence numbers wrap from 2^31-1
+///   to 0
+/// @param recordCount the number of offsets that the batch occupies, at least 1; exceeds the number
+///   of records only if the batch keeps the offsets of another log
+/// @param maxTimestampMs the largest record timestamp, in milliseconds since the Unix epoch
 public record BatchSummary(
         long producerId,
         short producerEpoch,
@@ -15,31 +17,35 @@ public record BatchSummary(
         int recordCount,
         long maxTimestampMs) {
 
-    /// The batch carries no sequence: a retry of it cannot be recognised.
+    /// The producer id of a batch without sequence numbers, whose retries cannot be deduplicated.
     public static final long NO_PRODUCER_ID = -1;
 
     public BatchSummary {
         if (recordCount < 1 || producerId < NO_PRODUCER_ID) {
             throw new IllegalArgumentException(
-                    "recordCount " + recordCount + ", producerId " + producerId);
+                    "invalid batch: recordCount " + recordCount + ", producerId " + producerId);
         }
         if (producerId >= 0 && (producerEpoch < 0 || baseSequence < 0)) {
             throw new IllegalArgumentException(
-                    "producerEpoch " + producerEpoch + ", baseSequence " + baseSequence);
+                    "invalid idempotent batch: producerEpoch "
+                            + producerEpoch
+                            + ", baseSequence "
+                            + baseSequence);
         }
     }
 
-    /// Whether a retry can be recognised.
+    /// Returns whether the batch has a producer id and sequence numbers, so that retries can be
+    /// deduplicated.
     public boolean isSequenced() {
         return producerId != NO_PRODUCER_ID;
     }
 
-    /// Sequence of the last record, inclusive.
+    /// Returns the sequence number of the last record.
     int lastSequence() {
         return sequenceAfter(baseSequence, recordCount - 1);
     }
 
-    /// The sequence `count` steps after another.
+    /// Returns `sequence + count`, wrapping from 2^31-1 to 0.
     static int sequenceAfter(int sequence, int count) {
         return (sequence + count) & Integer.MAX_VALUE;
     }

@@ -7,10 +7,11 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import java.util.List;
 import java.util.Optional;
 
-/// The partition's committed state as this replica knows it: the newest of what images and, while
-/// it leads, the controller's answers have told.
+/// A replica's copy of the partition's committed metadata: leader, epochs, replicas, ISR and ELR.
+/// It is updated from metadata images and, on the leader, from the controller's responses to ISR
+/// proposals, whichever is newer.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class CommittedPartitionState {
 
     private int leaderId = PartitionAssignment.NO_LEADER;
@@ -25,7 +26,7 @@ final class CommittedPartitionState {
     private int uncleanEpoch;
     private DeletionBoundary deletion = DeletionBoundary.NONE;
 
-    /// How often an image has said something else of the nodes that have a replica.
+    /// The number of metadata images that changed the replicas or their registrations.
     private int replicaChanges;
 
     int leaderId() {
@@ -40,12 +41,12 @@ final class CommittedPartitionState {
         return partitionEpoch;
     }
 
-    /// Nodes of all replicas, the preferred leader first.
+    /// Returns the node ids of all replicas, preferred leader first.
     List<Integer> replicaIds() {
         return replicaIds;
     }
 
-    /// Nodes of all replicas, ascending.
+    /// Returns the node ids of all replicas in ascending order.
     List<Integer> replicaIdsAscending() {
         return replicaIdsAscending;
     }
@@ -62,7 +63,8 @@ final class CommittedPartitionState {
         return fsyncUnconfirmed;
     }
 
-    /// The last leader epoch that began without a replica known to hold everything committed.
+    /// Returns the last leader epoch that began with an unclean election, in which no replica was
+    /// known to have all committed records.
     int uncleanEpoch() {
         return uncleanEpoch;
     }
@@ -101,25 +103,25 @@ final class CommittedPartitionState {
         return replica(nodeId).filter(AssignedReplica::eligible).isPresent();
     }
 
-    /// Members that acks=all and the high watermark demand at least.
+    /// Returns the minimum ISR size for accepting `acks=all` and advancing the high watermark.
     int minIsr(PartitionConfig config) {
         return Math.min(config.minInsyncReplicas(), replicas.size());
     }
 
-    /// Whether an image says nothing of the leadership that is not known to be over.
+    /// Returns whether an assignment belongs to an older leader epoch than the current one.
     boolean isStale(PartitionAssignment assignment) {
         return assignment.leaderEpoch() < leaderEpoch;
     }
 
-    /// Takes what an image says that is not [past][#isStale]. Who is registered and what is deleted
-    /// is always news; the members are not where an answer of the controller has come ahead of the
-    /// image.
+    /// Applies an assignment that is not [stale][#isStale]. The replicas' registrations and the
+    /// deletion boundary are always updated. The ISR and ELR are not if a controller response has
+    /// already delivered a newer partition epoch.
     ///
-    /// @return `true` if the partition epoch rose
+    /// @return `true` if the partition epoch increased
     boolean apply(PartitionAssignment assignment) {
         LogEndOffsets.check(
                 assignment.leaderEpoch() > leaderEpoch || assignment.leaderId() == leaderId,
-                "two leaders in one epoch",
+                "the metadata names two different leaders for one leader epoch",
                 assignment.leaderEpoch());
         if (!replicas.equals(assignment.replicas())) {
             replicaChanges++;
@@ -142,7 +144,7 @@ final class CommittedPartitionState {
         return epochIncreased;
     }
 
-    /// Takes what the controller answered to this leader.
+    /// Applies the controller's response to this leader's ISR proposal.
     void apply(AlterIsrOutcome.Accepted accepted) {
         partitionEpoch = accepted.partitionEpoch();
         isr = accepted.isr();

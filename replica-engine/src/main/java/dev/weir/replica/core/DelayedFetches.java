@@ -5,9 +5,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 
-/// Readers that wait for the high watermark to pass an offset, in the order they came.
+/// Holds the fetch requests that are waiting for the high watermark to pass their offset, in
+/// arrival order.
 ///
-/// Owned by the replica; not thread-safe. Bounded: [#park] refuses.
+/// Not thread-safe: owned by the replica's state machine. The number of fetches is bounded; see
+/// [#park].
 final class DelayedFetches {
 
     private final int maxCount;
@@ -21,10 +23,9 @@ final class DelayedFetches {
         return offsets.isEmpty();
     }
 
-    /// Lets a reader wait.
+    /// Adds a fetch that waits for `offset` to be committed.
     ///
-    /// @param offset first offset wanted
-    /// @return `false` if there is no room
+    /// @return `false` if the limit of delayed fetches is reached
     boolean park(FetchTicket ticket, long offset) {
         if (offsets.size() >= maxCount) {
             return false;
@@ -37,7 +38,7 @@ final class DelayedFetches {
         offsets.remove(ticket);
     }
 
-    /// Takes out those that find something below the high watermark.
+    /// Removes and returns the fetches whose offset is below the high watermark.
     List<FetchTicket> takeBelow(long highWatermark) {
         if (offsets.isEmpty()) {
             return List.of();
@@ -55,7 +56,7 @@ final class DelayedFetches {
         return ready;
     }
 
-    /// Takes out all.
+    /// Removes and returns all fetches.
     List<FetchTicket> takeAll() {
         return takeBelow(Long.MAX_VALUE);
     }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// How safe a record is, weakest first.
+/// The durability guarantee of a written record, from weakest to strongest.
 public enum Durability {
-    /// Appended at the leader; nothing more is known. Never a topic's level.
+    /// The record is only known to be appended on the leader. Not valid as a topic's setting.
     LEADER,
-    /// In the page cache of every in-sync replica.
+    /// The record is in the page cache of every in-sync replica.
     REPLICATED,
-    /// On stable storage of every in-sync replica. The default of a topic.
+    /// The record is on the stable storage of every in-sync replica. This is the default for
+    /// topics.
     FSYNC
 }

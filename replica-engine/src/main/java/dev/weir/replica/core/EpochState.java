@@ -1,42 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// What a replica does about the other replicas, in one leader epoch: lead, follow, or nothing. A
-/// new one is made for each epoch, so nothing of an earlier epoch is ever counted.
+/// The role-specific replication state of a replica during one leader epoch: leader, follower or
+/// inactive. A new instance is created for each epoch, so no state carries over from an earlier
+/// one.
 sealed interface EpochState permits LeaderState, FollowerState, InactiveState {
 
-    /// The image changed, within the epoch: members, registrations or the topic's configuration.
+    /// Handles a metadata change within the epoch: to the ISR, the node registrations or the topic
+    /// configuration.
     ///
-    /// @param previousConfig the configuration until now
-    /// @param partitionEpochChanged the partition epoch rose
+    /// @param previousConfig the configuration before the change
+    /// @param partitionEpochChanged whether the partition epoch increased
     void onImage(PartitionConfig previousConfig, boolean partitionEpochChanged);
 
-    /// Something that concerns replication happened.
+    /// Handles a replication message, a connection event or a controller response.
     void onEvent(ReplicaEvent.ReplicationEvent event);
 
-    /// Everything asked for is in the log.
+    /// Called when all requested appends are in the log.
     ///
-    /// @param endOffset the log end now, exclusive
+    /// @param endOffset the new log end offset, exclusive
     void onAppended(long endOffset);
 
-    /// Nothing of what was asked for is in the log.
+    /// Called when the requested appends were rejected, so that none of them is in the log.
     void onAppendRejected();
 
-    /// A flush has moved the durable end.
+    /// Called when a flush has advanced the durable end offset.
     void onFlushed();
 
-    /// The log was cut or begun anew, as this side has asked. What follows is due at once.
+    /// Called when a truncation or reset that this state requested has completed. The next step is
+    /// due immediately.
     void onTruncated();
 
-    /// Time passed.
+    /// Handles timeouts and retries that are due.
     void onTick();
 
-    /// Whether only time can move something that waits.
+    /// Returns whether a timeout or retry is pending, so that [#onTick] must be called.
     boolean wantsTicks();
 
-    /// The log is being cut; until it is done there is no other side.
+    /// Returns whether the log is being truncated. This state must not be replaced until that
+    /// completes.
     boolean isTruncating();
 
-    /// The epoch is over.
+    /// Called when the epoch ends.
     void close();
 }

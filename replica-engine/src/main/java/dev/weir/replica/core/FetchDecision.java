@@ -1,27 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// What a reader is told before anything is read.
+/// The result of checking a fetch request against the replica's state, before the log is read: read
+/// now, wait, or fail.
 public sealed interface FetchDecision {
 
-    /// There is something to read.
+    /// Committed records are available.
     ///
-    /// @param endOffset exclusive end of what may be shown: the high watermark
+    /// @param endOffset the high watermark, which is the exclusive limit of the read
     record Read(long endOffset) implements FetchDecision {}
 
-    /// Nothing at or above the offset is committed yet.
+    /// No record at or above the offset is committed yet.
     record Wait() implements FetchDecision {}
 
-    /// Below the log start or beyond the log end.
+    /// The offset is below the log start offset or beyond the log end offset.
     record OutOfRange() implements FetchDecision {}
 
-    /// This replica does not lead, or the reader knows a newer epoch.
+    /// This replica is not the leader, or the request has a newer leader epoch.
     record Rejected(NotLeaderHint hint) implements FetchDecision {}
 
-    /// Too many readers wait already.
+    /// Too many fetches are already delayed.
     record Overloaded() implements FetchDecision {}
 
-    /// The replica is offline, and not even readable.
+    /// The replica is offline and cannot serve the read.
     record Offline(String reason) implements FetchDecision {}
 
     /// The partition is being closed.

@@ -5,7 +5,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Holds offset lookups until the leader has flushed what it had appended when they arrived.
+/// Delays offset lookups until the leader has flushed the records that it had appended when they
+/// arrived.
 ///
 /// When the leader is the only in-sync replica, Kafka shows a record as soon as it is acknowledged
 /// with `acks=1`. With `durability=fsync` the high watermark waits for the flush, so a lookup right
@@ -24,7 +25,8 @@ public final class FlushWaiters<T> {
 
     private final ArrayDeque<Waiter<T>> waiters = new ArrayDeque<>(0);
 
-    /// Whether only the leader's own flush keeps the high watermark below the log end offset.
+    /// Returns whether only the leader's own flush keeps the high watermark below the log end
+    /// offset.
     public static boolean isFlushPending(ReplicaStateSnapshot view) {
         return view.highWatermark() < view.logEndOffset()
                 && view.highWatermark() >= view.durableEndOffset()
@@ -42,7 +44,6 @@ public final class FlushWaiters<T> {
                 && waiters.add(new Waiter<>(lookup, endOffset, nowMs + WAIT_MS));
     }
 
-    /// Whether no lookup is waiting.
     public boolean isEmpty() {
         return waiters.isEmpty();
     }

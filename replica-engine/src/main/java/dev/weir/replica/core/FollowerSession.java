@@ -5,13 +5,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalLong;
 
-/// A follower as its leader knows it, in one leader epoch: its current session, and how far its log
-/// reaches by what it acknowledged in that session.
+/// The leader's record of one follower during a leader epoch: its current replication session, the
+/// offsets that it acknowledged in that session, and when it was last caught up.
 ///
-/// Owned by the leader's side; not thread-safe.
+/// Not thread-safe: owned by [LeaderState].
 final class FollowerSession {
 
-    /// No end: nothing was acknowledged in the current session.
+    /// The value of an offset that has not been reported in the current session.
     static final long UNKNOWN = -1;
 
     private final int nodeId;
@@ -19,19 +19,21 @@ final class FollowerSession {
     private @Nullable ReplicationSessionId id;
     private ReplicationLane lane = ReplicationLane.CATCHING_UP;
 
-    /// The session's first answer was a push: only then do its ends count.
+    /// Whether the leader accepted the session by responding with a push. Acknowledged offsets
+    /// count only then.
     private boolean accepted;
 
-    /// Pushes go out.
+    /// Whether the leader is pushing batches in this session.
     private boolean isPushing;
 
     private long appendedEnd = UNKNOWN;
     private long durableEnd = UNKNOWN;
 
-    /// Last time at which it is known to have held everything that its leader held.
+    /// The last time at which the follower is known to have had the leader's whole log.
     private long caughtUpMs;
 
-    /// The leader's log end at `markMs`: who reaches it was caught up then.
+    /// The leader's log end offset at `catchUpTargetMs`. A follower that reaches it counts as
+    /// caught up as of that time.
     private long catchUpTarget;
 
     private long catchUpTargetMs;
@@ -41,16 +43,17 @@ final class FollowerSession {
 
     private long lastContactMs;
 
-    /// From where this log lacks what the follower knows to be committed, and keeps; or `UNKNOWN`.
+    /// The offset from which the leader lacks committed records that the follower has, or
+    /// `UNKNOWN`.
     private long leaderMissingOffset = UNKNOWN;
 
-    /// The follower's high watermark, as it says.
+    /// The high watermark that the follower last reported.
     private long reportedHighWatermark;
 
-    /// Readers wait at the follower, as it says.
+    /// Whether the follower last reported that it has delayed fetches.
     private boolean hasWaitingReaders;
 
-    /// As the follower reported when it opened the current session.
+    /// Whether the follower reported a full disk when it opened the current session.
     private boolean isDiskFull;
 
     FollowerSession(int nodeId, long logEnd, long nowMs) {
@@ -73,7 +76,7 @@ final class FollowerSession {
         return lane;
     }
 
-    /// Whether the follower reported a full disk in its current session.
+    /// Returns whether the follower reported a full disk in its current session.
     boolean isDiskFull() {
         return isDiskFull && id != null;
     }
@@ -90,12 +93,13 @@ final class FollowerSession {
         return isPushing;
     }
 
-    /// Whether a session was begun and nothing is pushed in it any more.
+    /// Returns whether the session was accepted but pushing has since stopped.
     boolean isBroken() {
         return accepted && !isPushing;
     }
 
-    /// Whether a session is not newer than the current one of the same process.
+    /// Returns whether `session` comes from the same incarnation as the current session and is not
+    /// newer.
     boolean isStale(ReplicationSessionId session) {
         return id != null
                 && id.incarnation().equals(session.incarnation())
@@ -110,14 +114,16 @@ final class FollowerSession {
         return durableEnd;
     }
 
-    /// For receipts and for the high watermark, which a follower of unknown ends holds where it is.
+    /// Returns the acknowledged offsets, for produce receipts and the high watermark. Unknown
+    /// offsets are returned as 0, which keeps the high watermark from advancing.
     ReplicaOffsets ends() {
         return new ReplicaOffsets(nodeId, Math.max(0, appendedEnd), Math.max(0, durableEnd));
     }
 
-    /// For whoever asks.
+    /// Returns the follower's progress, for diagnostics.
     ///
-    /// @param lagMs for how long it has lacked something, in milliseconds
+    /// @param isAwaited whether the high watermark waits for this follower
+    /// @param lagMs how long the follower has been behind
     ReplicaProgress progress(boolean isAwaited, long lagMs) {
         return new ReplicaProgress(
                 nodeId,
@@ -131,12 +137,12 @@ final class FollowerSession {
                         : OptionalLong.of(leaderMissingOffset));
     }
 
-    /// The log here lacks committed records of the follower, from an offset on.
+    /// Records that the leader lacks committed records that the follower has, starting at `offset`.
     void setLeaderMissingOffset(long offset) {
         leaderMissingOffset = offset;
     }
 
-    /// A session begins: what was acknowledged before it is forgotten.
+    /// Starts a new session and discards the offsets acknowledged in the previous one.
     void begin(ReplicationSessionId session, ReplicationLane sessionLane) {
         clearOffsets();
         id = session;
@@ -146,14 +152,14 @@ final class FollowerSession {
         leaderMissingOffset = UNKNOWN;
     }
 
-    /// Its first answer is a push.
+    /// Marks the session as accepted, which the leader confirms with its first push.
     void accept(long nowMs) {
         accepted = true;
         isPushing = true;
         lastContactMs = nowMs;
     }
 
-    /// There is no session any more.
+    /// Ends the session and discards its offsets.
     void reset() {
         clearOffsets();
         id = null;
@@ -168,7 +174,8 @@ final class FollowerSession {
         hasWaitingReaders = false;
     }
 
-    /// Pushes go out no more. The ends stay: they are facts.
+    /// Records that pushing has stopped. The acknowledged offsets are kept, because they remain
+    /// true.
     void onPushStopped() {
         isPushing = false;
     }
@@ -197,7 +204,8 @@ final class FollowerSession {
         return reportedHighWatermark;
     }
 
-    /// Notes how far its counted end is, for the lag time.
+    /// Updates the time at which the follower was last caught up, given its end offset at the
+    /// topic's durability level.
     void updateLag(long end, long logEnd, long nowMs) {
         if (end >= logEnd) {
             caughtUpMs = nowMs;
@@ -210,7 +218,7 @@ final class FollowerSession {
         }
     }
 
-    /// The lag time begins anew: what is counted has changed.
+    /// Resets the lag timer, because a different end offset is now used to measure lag.
     void restartLag(long nowMs) {
         caughtUpMs = nowMs;
     }

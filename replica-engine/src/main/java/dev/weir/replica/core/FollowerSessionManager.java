@@ -11,16 +11,17 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// The sessions of a leader's followers, in one leader epoch.
+/// Manages a leader's replication sessions with its followers during one leader epoch. Opens and
+/// ends sessions, records acknowledged offsets, and detects lagging followers.
 ///
-/// Owned by the leader's side; not thread-safe. Bounded by the number of replicas.
+/// Not thread-safe: owned by [LeaderState]. Holds at most one session per replica.
 final class FollowerSessionManager {
 
-    /// Behind for longer than this without a word, in its log or in the high watermark, a follower
-    /// is pushed something.
+    /// How long a follower whose log or high watermark is behind may be idle before the leader
+    /// sends it a push, which may be empty.
     static final long IDLE_PUSH_MS = 200;
 
-    /// How often a follower is told that its session is over.
+    /// The interval at which a follower is notified again that its session has ended.
     static final long REJECT_INTERVAL_MS = 1_000;
 
     /// A member of the ISR that is receiving a large batch may be behind for this multiple of the
@@ -28,8 +29,9 @@ final class FollowerSessionManager {
     /// limit because the high watermark waits for the member.
     static final int SLOW_TRANSFER_LAG_FACTOR = 3;
 
-    /// A leader with a follower that is behind gets a tick every 50 ms. A longer gap than this is
-    /// the leader's own pause, after which followers get as long again to respond.
+    /// The gap between ticks above which the leader assumes that it was paused itself, and gives
+    /// followers the same time again to respond. A leader with a lagging follower normally gets a
+    /// tick every 50 ms.
     static final long PAUSE_MS = 2_000;
 
     private final ReplicaContext context;
@@ -58,7 +60,7 @@ final class FollowerSessionManager {
         return Optional.ofNullable(followers.get(nodeId));
     }
 
-    /// What a replica is known to hold, this one included.
+    /// Returns the known end offsets of a replica, which may be the leader.
     ReplicaOffsets endsOf(int member) {
         if (member == context.nodeId()) {
             var ends = context.ends();
@@ -68,7 +70,8 @@ final class FollowerSessionManager {
         return follower == null ? new ReplicaOffsets(member, 0, 0) : follower.ends();
     }
 
-    /// The durable end of a replica, this one included; [FollowerSession#UNKNOWN] is below any.
+    /// Returns the durable end offset of a replica, which may be the leader, or
+    /// [FollowerSession#UNKNOWN], which is below any offset.
     long durableEndOf(int member) {
         if (member == context.nodeId()) {
             return context.ends().durable();
@@ -77,9 +80,9 @@ final class FollowerSessionManager {
         return follower == null ? FollowerSession.UNKNOWN : follower.durableEnd();
     }
 
-    /// How far all replicas are, this one first.
+    /// Returns the progress of all replicas, the leader first.
     ///
-    /// @param awaited whom the high watermark waits for
+    /// @param awaited the replicas that the high watermark waits for
     List<ReplicaProgress> progress(Collection<Integer> awaited, long nowMs) {
         var ends = context.ends();
         var all = new ArrayList<ReplicaProgress>();
@@ -98,7 +101,8 @@ final class FollowerSessionManager {
         return all;
     }
 
-    /// The member as a proposal names it: by the process whose ends justify it.
+    /// Returns a replica as a member of an ISR proposal, with the incarnation that acknowledged the
+    /// offsets on which the proposal is based.
     IsrMember member(int nodeId) {
         if (nodeId == context.nodeId()) {
             return new IsrMember(nodeId, context.identity().incarnation());
@@ -116,9 +120,10 @@ final class FollowerSessionManager {
                 .orElse(AssignedReplica.UNREGISTERED);
     }
 
-    // ---- what the image says
+    // ---- metadata changes
 
-    /// Brings the followers in line with the image.
+    /// Adds and removes followers to match the metadata, and ends the sessions of followers that
+    /// restarted.
     void onImage() {
         var logEnd = context.ends().appended();
         for (var nodeId : context.committed().replicaIds()) {
@@ -142,7 +147,8 @@ final class FollowerSessionManager {
         followers.values().removeIf(f -> context.committed().replica(f.nodeId()).isEmpty());
     }
 
-    /// The topic's durability changed, and with it the end that counts.
+    /// Resets all lag timers, because the topic's durability determines which end offset measures
+    /// lag.
     void onDurabilityChanged() {
         followers.values().forEach(follower -> follower.restartLag(context.nowMs()));
     }
@@ -154,14 +160,15 @@ final class FollowerSessionManager {
         }
     }
 
-    /// Stops all.
+    /// Stops pushing to all followers.
     void stopAll() {
         followers.values().forEach(this::stop);
     }
 
-    // ---- what followers say
+    // ---- messages from followers
 
-    /// Begins a session, if it may be begun.
+    /// Handles a follower's request to open a session. Ignores a stale request, and rejects one
+    /// whose leader epoch, incarnation or directory does not match the metadata.
     void onOpen(int fromNode, ReplicaMessage.OpenSession open) {
         var follower = followers.get(fromNode);
         var replica = context.committed().replica(fromNode);
@@ -225,9 +232,9 @@ final class FollowerSessionManager {
         context.emit(new ReplicaEffect.Send(follower.nodeId(), follower.lane(), message));
     }
 
-    /// Takes an acknowledgement, if it is of the current session.
+    /// Applies an acknowledgement if it belongs to the follower's current session.
     ///
-    /// @return `true` if it counts
+    /// @return `true` if it was applied
     boolean onAck(int fromNode, ReplicaMessage.Ack ack) {
         var follower = followers.get(fromNode);
         if (follower == null || !ack.session().equals(follower.id())) {
@@ -237,7 +244,8 @@ final class FollowerSessionManager {
             return false;
         }
         if (ack.appendedEnd() > context.ends().appended() || ack.durableEnd() > ack.appendedEnd()) {
-            // No follower can hold what its leader does not: this one is not to be believed.
+            // A follower cannot be ahead of its leader or have flushed more than it appended, so
+            // its offsets cannot be trusted.
             abortSession(follower);
             follower.reset();
             return false;
@@ -250,7 +258,7 @@ final class FollowerSessionManager {
         return true;
     }
 
-    /// The high watermark rose: followers where readers wait for that hear of it at once.
+    /// Sends a new high watermark immediately to the followers that have delayed fetches.
     void onCommitted() {
         for (var follower : followers.values()) {
             if (follower.isPushing() && follower.hasReaders()) {
@@ -259,9 +267,10 @@ final class FollowerSessionManager {
         }
     }
 
-    // ---- broken feeds
+    // ---- replication failures
 
-    /// What was on its way may be lost: the follower has to begin a session anew.
+    /// Stops pushing after a connection failure. Messages in flight may be lost, so the follower
+    /// must open a new session.
     void onLinkBroken(int node, ReplicationLane lane) {
         var follower = followers.get(node);
         if (follower != null && follower.lane() == lane) {
@@ -285,9 +294,10 @@ final class FollowerSessionManager {
         }
     }
 
-    // ---- time
+    // ---- lag and timeouts
 
-    /// The log is about to grow, or a follower to be forgotten: who holds all of it is caught up.
+    /// Marks the followers that have the whole log as caught up. Must be called before the log
+    /// grows or a follower's offsets are discarded.
     void updateLags() {
         followers.values().forEach(this::updateLag);
         updateOwnLag();
@@ -344,7 +354,7 @@ final class FollowerSessionManager {
         }
     }
 
-    /// Whether a follower has been behind for longer than it may.
+    /// Returns whether a follower has been behind for longer than the lag limit allows.
     boolean isLagging(int nodeId) {
         var follower = followers.get(nodeId);
         if (follower == null || !isBehind(follower)) {

@@ -5,19 +5,21 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Objects;
 
-/// A follower's dealings with its leader, in one leader epoch.
+/// The follower side of replication during one leader epoch. Opens a session with the leader,
+/// truncates the log where it diverges, and appends and acknowledges the batches that the leader
+/// pushes.
 ///
 /// ```
-///   waiting ──▶ opening ──▶ accepted      (first push at this log's end)
+///   waiting ──▶ opening ──▶ accepted         (first push at this log's end)
 ///      ▲           │ diverged, reset
 ///      │           ▼
-///   any failure  cutting ──▶ opening      (durable, and then at once)
+///   any failure  truncating ──▶ opening      (as soon as the truncation is durable)
 /// ```
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class FollowerState implements EpochState {
 
-    /// How long the first answer to a session is waited for.
+    /// The initial timeout for the leader's first response in a session.
     static final long OPEN_TIMEOUT_MS = 500;
 
     /// The limit to which [#OPEN_TIMEOUT_MS] doubles while responses arrive too late.
@@ -27,16 +29,17 @@ final class FollowerState implements EpochState {
     /// events of two consecutive messages.
     static final long SLOW_TRANSFER_MS = 1_500;
 
-    /// Pause after the first failure; it doubles with each one that follows.
+    /// The backoff after the first failure. It doubles with each consecutive failure.
     static final long MIN_BACKOFF_MS = 50;
 
-    /// Longest pause.
+    /// The maximum backoff after a failure.
     static final long MAX_BACKOFF_MS = 1_000;
 
-    /// Pause before a leader that lacks committed records is asked again; it doubles each time.
+    /// The initial backoff before reopening a session with a leader that lacks committed records.
+    /// It doubles with each attempt.
     static final long MIN_AHEAD_BACKOFF_MS = 500;
 
-    /// Longest such pause: an operator may have to choose.
+    /// The maximum of that backoff. It is long because an operator may have to intervene.
     static final long MAX_AHEAD_BACKOFF_MS = 30_000;
 
     private final ReplicaContext context;
@@ -44,27 +47,27 @@ final class FollowerState implements EpochState {
     private final int leaderId;
     private final int leaderEpoch;
 
-    /// The current session, or `null` while waiting or cutting.
+    /// The current session, or `null` during a backoff or a truncation.
     private @Nullable ReplicationSessionId session;
 
     private ReplicationLane lane = ReplicationLane.CATCHING_UP;
     private boolean wasInIsr;
 
-    /// The session's first push was accepted: nothing is acknowledged before.
+    /// Whether the session's first push was accepted. Nothing is acknowledged before that.
     private boolean accepted;
 
-    /// The log is being cut, or begun anew.
+    /// Whether the log is being truncated or reset.
     private boolean truncating;
 
     /// The push that is being appended.
     private ReplicaMessage.@Nullable Push appending;
 
-    /// An acknowledgement is due whatever has moved.
+    /// Whether an acknowledgement must be sent even if the end offset has not advanced.
     private boolean ackDue;
 
     private long ackedEnd;
 
-    /// Whether the leader was told that readers wait here.
+    /// Whether the last acknowledgement reported delayed fetches on this replica.
     private boolean reportedReaders;
 
     private long leaderHighWatermark;
@@ -72,15 +75,16 @@ final class FollowerState implements EpochState {
     private int failures;
     private long openTimeoutMs = OPEN_TIMEOUT_MS;
 
-    /// A session timed out, and no late response to it has arrived yet.
+    /// Whether a session timed out and no late response to it has arrived yet.
     private boolean hasTimedOut;
 
-    /// How often in a row the leader would have had committed records cut here.
+    /// The number of consecutive truncations that were rejected because they would have removed
+    /// committed records.
     private int rejectedTruncations;
 
-    /// Begins to follow, and opens a session at once.
+    /// Starts following the current leader and opens a session immediately.
     ///
-    /// @param parked the readers that wait here
+    /// @param parked the fetches that are delayed on this replica
     FollowerState(ReplicaContext context, DelayedFetches parked) {
         this.context = context;
         this.parked = parked;
@@ -94,8 +98,8 @@ final class FollowerState implements EpochState {
         return context.committed().isr().contains(context.nodeId());
     }
 
-    /// Whether what this replica knows to be committed may be shown: its leader feeds it, and the
-    /// image has it in the ISR.
+    /// Returns whether this follower may serve fetches, which requires an accepted session and
+    /// membership in the ISR.
     boolean isInSync() {
         return accepted && isInIsr();
     }
@@ -130,7 +134,7 @@ final class FollowerState implements EpochState {
                                 context.isDiskFull())));
     }
 
-    /// The session is over; a new one is opened after a pause.
+    /// Ends the session and schedules a new one after a backoff.
     private void fail() {
         session = null;
         accepted = false;
@@ -139,10 +143,11 @@ final class FollowerState implements EpochState {
         failures++;
     }
 
-    /// The leader lacks records that this replica knows to be committed. It keeps its log whole,
-    /// acknowledges nothing, and tells the controller, until somebody else leads.
+    /// Rejects a truncation that would remove committed records. The replica keeps its log,
+    /// acknowledges nothing and keeps reporting the leader to the controller until the leader
+    /// changes.
     ///
-    /// @param truncationOffset from where the leader lacks them
+    /// @param truncationOffset the offset from which the leader lacks committed records
     private void rejectTruncation(long truncationOffset) {
         session = null;
         var backoffMs = MIN_AHEAD_BACKOFF_MS << Math.min(rejectedTruncations, 10);
@@ -153,7 +158,8 @@ final class FollowerState implements EpochState {
                         leaderId, leaderEpoch, truncationOffset, context.highWatermark().offset()));
     }
 
-    /// Whether it keeps records that its leader lacks, and so does not follow.
+    /// Returns whether this replica has stopped replicating because it has committed records that
+    /// its leader lacks.
     boolean isAheadOfLeader() {
         return rejectedTruncations > 0;
     }
@@ -188,7 +194,7 @@ final class FollowerState implements EpochState {
                 }
             }
             case ReplicaEvent.PushFailed _, ReplicaEvent.IsrResponse _ -> {
-                // Of an earlier leadership.
+                // These events belong to an earlier epoch in which this replica was the leader.
             }
         }
     }
@@ -213,10 +219,11 @@ final class FollowerState implements EpochState {
         }
     }
 
-    // ---- the first answer
+    // ---- the leader's first response
 
-    /// The link needs longer than the timeout. With a fixed timeout, the pushes of abandoned
-    /// sessions would keep it full, and no session would ever be answered in time.
+    /// Doubles the open timeout, because the connection's round trip exceeds it. With a fixed
+    /// timeout, the pushes of abandoned sessions would keep the connection saturated, and no
+    /// session would ever get a response in time.
     private void onLateResponse() {
         hasTimedOut = false;
         openTimeoutMs = Math.min(2 * openTimeoutMs, MAX_OPEN_TIMEOUT_MS);
@@ -252,7 +259,7 @@ final class FollowerState implements EpochState {
         context.emit(new ReplicaEffect.TruncateTo(truncationOffset));
     }
 
-    /// Where an epoch ends in this log.
+    /// Returns the end offset of a leader epoch in this log, exclusive.
     private long endOffsetForEpoch(int epoch) {
         var end = context.ends().appended();
         return epoch < 0
@@ -268,7 +275,8 @@ final class FollowerState implements EpochState {
         if (accepted) {
             return;
         }
-        // A leader that removed what was committed begins where that ends, or later.
+        // A leader that deleted the committed records normally has a log start offset at or above
+        // this replica's high watermark.
         if (!context.mayTruncateTo(reset.logStart())) {
             rejectTruncation(reset.logStart());
             return;
@@ -311,7 +319,9 @@ final class FollowerState implements EpochState {
 
     @Override
     public void onAppended(long endOffset) {
-        var push = Objects.requireNonNull(appending, "nothing was to be appended");
+        var push =
+                Objects.requireNonNull(
+                        appending, "an append completed, but no push was being appended");
         appending = null;
         context.ends().onReplicated(endOffset);
         accept(push);
@@ -323,7 +333,7 @@ final class FollowerState implements EpochState {
         fail();
     }
 
-    /// A push is in the log.
+    /// Completes a push whose batches, if any, are now in the log.
     private void accept(ReplicaMessage.Push push) {
         accepted = true;
         hasTimedOut = false;
@@ -352,8 +362,8 @@ final class FollowerState implements EpochState {
         }
     }
 
-    /// A reader waits here. The leader, once it knows, tells of every rise of the high watermark at
-    /// once.
+    /// Reports to the leader that a fetch is delayed here. The leader then sends every advance of
+    /// the high watermark immediately.
     void onFetchParked() {
         if (!reportedReaders) {
             ackDue = true;
@@ -361,7 +371,8 @@ final class FollowerState implements EpochState {
         }
     }
 
-    /// Tells the leader how far this log reaches, if that has moved.
+    /// Sends this log's end offsets to the leader if they have advanced or an acknowledgement is
+    /// due.
     private void acknowledge() {
         var current = session;
         if (current == null || !accepted) {
@@ -387,7 +398,7 @@ final class FollowerState implements EpochState {
                                 reportedReaders)));
     }
 
-    // ---- time and end
+    // ---- timeouts and closing
 
     @Override
     public void onTick() {

@@ -4,18 +4,20 @@ package dev.weir.replica.core;
 import java.util.Collection;
 import java.util.TreeSet;
 
-/// After a change of durability to `fsync`: what has to be on stable storage before the members of
-/// ISR and ELR may count as such, and the report of it.
+/// Reports to the controller when all ISR and ELR members have flushed the records that existed
+/// when the topic's durability changed to `fsync`. Until then, those members cannot be assumed to
+/// have all committed records on stable storage.
 ///
-/// Owned by the leader's side; not thread-safe.
+/// Not thread-safe: owned by [LeaderState].
 final class FsyncConfirmationTracker {
 
-    /// How often the report is repeated until an image shows it.
+    /// The interval at which the report is resent until the metadata reflects it.
     static final long RETRY_MS = 500;
 
     private final ReplicaContext context;
 
-    /// Log end when the change was seen, or at the election if that was later.
+    /// The offset up to which all members must flush: the log end offset when the change was seen,
+    /// or at the election if that was later.
     private long requiredEndOffset;
 
     private long reportAtMs;
@@ -26,8 +28,8 @@ final class FsyncConfirmationTracker {
         this.reportAtMs = context.nowMs();
     }
 
-    /// An image raised the partition epoch. It may hold a newer change of durability: the report
-    /// names a partition epoch, so it must speak of the log as it is from now on.
+    /// Restarts the confirmation after the partition epoch increased. The new epoch may include a
+    /// later durability change, and the report names that epoch, so it must cover the current log.
     void onImage() {
         requiredEndOffset = context.ends().appended();
         reportAtMs = context.nowMs();
@@ -37,9 +39,9 @@ final class FsyncConfirmationTracker {
         return context.committed().fsyncUnconfirmed() && context.durability() == Durability.FSYNC;
     }
 
-    /// Reports, if every member has flushed past the bound.
+    /// Sends the report if it is due and every member has flushed up to the required offset.
     ///
-    /// @param maximalIsr committed and pending members
+    /// @param maximalIsr the committed ISR plus the members of pending proposals
     void onTick(Collection<Integer> maximalIsr, FollowerSessionManager sessions) {
         if (!isRequired() || context.nowMs() < reportAtMs) {
             return;

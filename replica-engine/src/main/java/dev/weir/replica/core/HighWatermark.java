@@ -3,24 +3,25 @@ package dev.weir.replica.core;
 
 import java.util.List;
 
-/// The offset below which every record is on all in-sync replicas, at the topic's durability.
-/// Readers never see anything at or above it.
+/// Tracks a replica's high watermark: the offset below which every record is on all in-sync
+/// replicas at the topic's durability level. Consumers never see records at or above it.
 ///
-/// **Invariant:** never falls, whatever happens to the in-sync set, the leadership or the topic's
-/// durability, unless the log itself is cut below it; never lies above the log end of a replica
-/// that is counted.
+/// It never decreases, regardless of changes to the ISR, the leader or the topic's durability,
+/// unless the log is truncated below it. It never exceeds the log end offset of a replica that
+/// counts as in sync.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class HighWatermark {
 
     private long offset;
 
-    /// @param offset last value known, at most the log end: the one in the checkpoint, which may be
-    ///   lower than one that was shown, and is safe because the leader's epoch start bounds what is
-    ///   answered before it has caught up (KIP-101)
+    /// @param offset the checkpointed value, at most the log end offset. It may be lower than a
+    ///   value that clients have seen. That is safe, because the start offset of the leader's epoch
+    ///   limits the responses until the high watermark has caught up (KIP-101)
     HighWatermark(long offset) {
         if (offset < 0) {
-            throw new IllegalArgumentException("high watermark " + offset);
+            throw new IllegalArgumentException(
+                    "high watermark must not be negative, but is " + offset);
         }
         this.offset = offset;
     }
@@ -29,15 +30,16 @@ final class HighWatermark {
         return offset;
     }
 
-    /// Moves to the smallest end that counts, if that is ahead.
+    /// Advances to the smallest end offset of the members at the topic's durability level, if that
+    /// is higher.
     ///
-    /// @param members the committed in-sync replicas and those of pending proposals, the leader
-    ///   included; never empty
-    /// @param durability of the topic
-    /// @return `true` if it moved
+    /// @param members the committed ISR plus the members of pending proposals, including the
+    ///   leader; never empty
+    /// @return `true` if the high watermark advanced
     boolean advance(List<ReplicaOffsets> members, Durability durability) {
         if (members.isEmpty()) {
-            throw new IllegalStateException("no in-sync replica: the leader is always one");
+            throw new IllegalStateException(
+                    "the ISR is empty, although it must contain the leader");
         }
         var smallest = Long.MAX_VALUE;
         for (var member : members) {
@@ -50,20 +52,22 @@ final class HighWatermark {
         return true;
     }
 
-    /// A leader told its own: a follower takes it as far as its log reaches.
+    /// Raises the high watermark to the given value, if that is higher. A follower uses this to
+    /// adopt its leader's high watermark.
     ///
-    /// @param leaderHighWatermark at most the log end
+    /// @param leaderHighWatermark must be at most this replica's log end offset
     void raiseTo(long leaderHighWatermark) {
         offset = Math.max(offset, leaderHighWatermark);
     }
 
-    /// The log was cut: nothing at or above its end is known any more. What was committed is never
-    /// cut, unless an operator ordered an unclean election.
+    /// Lowers the high watermark to the log end offset after a truncation. Committed records are
+    /// truncated only after an unclean election that an operator requested.
     void truncateTo(long logEnd) {
         offset = Math.min(offset, logEnd);
     }
 
-    /// The log begins anew, where its leader keeps records: below that everything was committed.
+    /// Sets the high watermark after the log was reset to the leader's log start offset, below
+    /// which all records were committed.
     void reset(long logStart) {
         offset = logStart;
     }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Takes part in nothing: nobody leads, or this replica is offline or closed.
+/// The replication state of a replica that neither leads nor follows, because the partition has no
+/// leader or the replica is unassigned, offline or closed. Discards all incoming messages.
 ///
-/// @param context the replica's
-/// @param silent not even a refusal is sent
+/// @param silent whether requests to open a session are dropped without sending a rejection
 record InactiveState(ReplicaContext context, boolean silent) implements EpochState {
 
     @Override
     public void onImage(PartitionConfig previousConfig, boolean partitionEpochChanged) {
-        // Nothing depends on it.
+        // No state depends on the metadata.
     }
 
     @Override
@@ -24,27 +24,29 @@ record InactiveState(ReplicaContext context, boolean silent) implements EpochSta
 
     @Override
     public void onAppended(long endOffset) {
-        throw new IllegalStateException("append without leading or following: " + endOffset);
+        throw new IllegalStateException(
+                "an append completed on a replica that is neither leader nor follower; end offset: "
+                        + endOffset);
     }
 
     @Override
     public void onAppendRejected() {
-        // Nothing waits for it.
+        // No request is waiting for an append.
     }
 
     @Override
     public void onFlushed() {
-        // Nobody is told.
+        // There is no leader to send an acknowledgement to.
     }
 
     @Override
     public void onTruncated() {
-        // It was asked for before; nothing follows it.
+        // An earlier state requested the truncation, and no step follows it.
     }
 
     @Override
     public void onTick() {
-        // Nothing waits.
+        // There are no timeouts.
     }
 
     @Override
@@ -59,6 +61,6 @@ record InactiveState(ReplicaContext context, boolean silent) implements EpochSta
 
     @Override
     public void close() {
-        // Nothing was begun.
+        // There is nothing to stop.
     }
 }

@@ -5,33 +5,37 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Followers that the controller did not take into the ISR.
+/// Delays proposing a follower for the ISR again after the controller has rejected it as
+/// ineligible.
 ///
-/// The controller may know more of them than the leader's image says; or less, if it is one that
-/// does not know yet that another was elected. A follower that it refused is proposed again with
-/// its next session, when an image says something else of the replicas' nodes, or after a time that
-/// doubles from [#MIN_RETRY_MS] to [#MAX_RETRY_MS]: each refusal costs a change of the partition,
-/// which an idle partition would otherwise go through for ever.
+/// The controller's view of the follower may be newer than the leader's metadata, or older if the
+/// controller has been replaced without noticing. A rejected follower is proposed again when it
+/// opens a new session, when the replicas' registrations change, or after a backoff that doubles
+/// from [#MIN_RETRY_MS] to [#MAX_RETRY_MS]. The backoff is needed because each rejection costs a
+/// partition change, which an idle partition would otherwise repeat forever.
 ///
-/// Owned by the leader's side; not thread-safe. Bounded by the number of replicas.
+/// Not thread-safe: owned by [LeaderState]. Holds at most one entry per replica.
 final class IsrExpansionBackoff {
 
     static final long MIN_RETRY_MS = 1_000;
 
-    /// What the controller knew may change without an image that tells of it.
+    /// The maximum backoff. Retries never stop, because the controller's view may change without a
+    /// new metadata image.
     static final long MAX_RETRY_MS = 30_000;
 
     private final ReplicaContext context;
 
-    /// Whom the last proposal would add, and on which image of the replicas.
+    /// The followers that the last proposal would add. `proposedAtChange` is the replica change
+    /// count at that time.
     private SortedMap<Integer, ReplicationSessionId> proposed = new TreeMap<>();
 
     private int proposedAtChange;
 
-    /// Whom the controller refused alone.
+    /// The followers that the controller rejected in a proposal that added no other follower.
     private final TreeMap<Integer, ReplicationSessionId> rejected = new TreeMap<>();
 
-    /// Several were refused together: nobody knows for whom, so they are proposed one by one.
+    /// Whether followers are proposed one at a time, because a rejection does not identify the
+    /// ineligible one.
     private boolean proposeIndividually;
 
     private int rejectedAtChange;
@@ -42,8 +46,9 @@ final class IsrExpansionBackoff {
         this.context = context;
     }
 
-    /// @param joinable sessions that may join, by node
-    /// @return those of them that are worth a proposal
+    /// Returns the followers that should be proposed now.
+    ///
+    /// @param joinable the sessions of the followers that qualify for the ISR, by node id
     SortedMap<Integer, ReplicationSessionId> filterEligible(
             SortedMap<Integer, ReplicationSessionId> joinable) {
         var hasImageChanged = rejectedAtChange != context.committed().replicaChanges();
@@ -64,15 +69,16 @@ final class IsrExpansionBackoff {
                 : rest;
     }
 
-    /// A proposal goes out that would add these.
+    /// Records the followers that a new proposal would add.
     void onProposed(SortedMap<Integer, ReplicationSessionId> joining) {
         proposed = joining;
         proposedAtChange = context.committed().replicaChanges();
     }
 
-    /// It was refused for one of its members.
+    /// Records that the last proposal was rejected because of an ineligible member.
     void onRejected() {
-        // An image that came since may say already what the controller knew.
+        // If the replicas have changed since the proposal, the new metadata may already reflect the
+        // cause of the rejection.
         if (!proposed.isEmpty() && proposedAtChange == context.committed().replicaChanges()) {
             if (proposed.size() == 1) {
                 rejected.putAll(proposed);
@@ -85,7 +91,7 @@ final class IsrExpansionBackoff {
         proposed = new TreeMap<>();
     }
 
-    /// Whether somebody is to be proposed again when time has passed.
+    /// Returns whether a backoff is running.
     boolean wantsTicks() {
         return proposeIndividually;
     }

@@ -9,24 +9,25 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/// The ISR changes that a leader has proposed and that may be, or may yet become, committed.
+/// Tracks and retries the ISR changes that a leader has proposed to the controller and whose
+/// outcome is not yet certain.
 ///
-/// A proposal stays pending until a partition epoch above the one that it named was seen, in an
-/// image or in an answer: a refusal or a timeout proves nothing, because a copy of the request may
-/// still be on its way (KIP-497, and the maximal ISR of Kafka's TLA+ specification).
+/// A proposal stays pending until a metadata image or a response shows a higher partition epoch
+/// than the one in the proposal. A rejection or timeout proves nothing, because a duplicate of the
+/// request may still be in flight (KIP-497, and the maximal ISR of Kafka's TLA+ specification).
 ///
-/// Owned by the leader's side; not thread-safe.
+/// Not thread-safe: owned by [LeaderState].
 final class IsrProposalTracker {
 
-    /// How long an answer is waited for before the same is proposed again.
+    /// How long to wait for a response before resending the proposal.
     static final long RETRY_MS = 500;
 
     private final ReplicaContext context;
 
-    /// What is repeated until the partition epoch rises.
+    /// The proposal that is resent until the partition epoch increases.
     private ReplicaEffect.@Nullable ProposeIsr current;
 
-    /// All members that were proposed since the partition epoch last rose.
+    /// All members proposed since the partition epoch last increased.
     private final TreeSet<Integer> pendingMembers = new TreeSet<>();
 
     private long sendAtMs;
@@ -39,7 +40,8 @@ final class IsrProposalTracker {
         return current != null;
     }
 
-    /// The committed ISR and every pending one together: who may be in sync by now.
+    /// Returns the union of the committed ISR and all pending proposals, which is every replica
+    /// that may be in the ISR by now.
     Collection<Integer> maximalIsr() {
         if (pendingMembers.isEmpty()) {
             return context.committed().isr();
@@ -49,9 +51,9 @@ final class IsrProposalTracker {
         return members;
     }
 
-    /// Proposes an ISR and sends it.
+    /// Sends a new ISR proposal.
     ///
-    /// @param isr with the incarnations that justify it now; a retry repeats them
+    /// @param isr the members with their current incarnations, which retries keep unchanged
     void propose(List<IsrMember> isr) {
         replace(isr);
         send();
@@ -74,7 +76,8 @@ final class IsrProposalTracker {
         }
     }
 
-    /// Nothing that was proposed on an older partition epoch can be committed any more.
+    /// Discards the pending proposals if the partition epoch has increased, since they can no
+    /// longer be committed.
     void onPartitionEpoch() {
         if (current != null && context.committed().partitionEpoch() > current.partitionEpoch()) {
             current = null;
@@ -82,11 +85,12 @@ final class IsrProposalTracker {
         }
     }
 
-    /// A proposal was refused. It stays pending. If that was for a member, no retry can succeed, so
-    /// the committed ISR is proposed again, which raises the partition epoch and so ends all that
-    /// is pending; with the next tick, so that a controller that keeps refusing is not pressed.
+    /// Handles a rejected proposal, which stays pending. If a member was ineligible, no retry can
+    /// succeed, so the proposal is replaced with the committed ISR. Committing that increases the
+    /// partition epoch and so resolves all pending proposals. The replacement is sent on a later
+    /// tick, to avoid flooding a controller that keeps rejecting.
     ///
-    /// @return `true` if that is so
+    /// @return `true` if the current proposal was rejected because of an ineligible member
     boolean onRejected(
             long proposalNumber, AlterIsrOutcome.Rejected rejected, List<IsrMember> committedIsr) {
         if (current == null || current.proposalNumber() != proposalNumber) {
@@ -98,7 +102,7 @@ final class IsrProposalTracker {
         return rejected.ineligible();
     }
 
-    /// Nobody knows what became of a proposal: it is sent again with the next tick.
+    /// Schedules a proposal with an unknown outcome to be resent on the next tick.
     void onUnknown(long proposalNumber) {
         if (current != null && current.proposalNumber() == proposalNumber) {
             sendAtMs = context.nowMs();

@@ -12,15 +12,16 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A leader's dealings with its followers and with the controller, in one leader epoch.
+/// The leader side of replication during one leader epoch. Tracks the followers, advances the high
+/// watermark, and proposes ISR changes to the controller.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class LeaderState implements EpochState {
 
     private final ReplicaContext context;
     private final int leaderEpoch;
 
-    /// Log end at the election.
+    /// The log end offset at the time of the election.
     private final long epochStartOffset;
 
     private final FollowerSessionManager sessions;
@@ -28,7 +29,7 @@ final class LeaderState implements EpochState {
     private final IsrExpansionBackoff rejectedFollowers;
     private final FsyncConfirmationTracker fsyncConfirmation;
 
-    /// Begins to lead, in the epoch of the committed state.
+    /// Starts leading in the leader epoch of the committed partition state.
     LeaderState(ReplicaContext context) {
         this.context = context;
         this.leaderEpoch = context.committed().leaderEpoch();
@@ -125,7 +126,7 @@ final class LeaderState implements EpochState {
 
     @Override
     public void onTruncated() {
-        throw new IllegalStateException("a leader's log was cut");
+        throw new IllegalStateException("the log was truncated while this replica was the leader");
     }
 
     @Override
@@ -154,7 +155,7 @@ final class LeaderState implements EpochState {
         sessions.stopAll();
     }
 
-    // ---- the in-sync set and the high watermark
+    // ---- ISR and high watermark
 
     private void onIsrChanged() {
         proposals.onPartitionEpoch();
@@ -162,11 +163,12 @@ final class LeaderState implements EpochState {
         maybeChangeIsr();
     }
 
-    /// Moves the high watermark over what every member that may be in sync holds.
+    /// Advances the high watermark to the offset that all members of the maximal ISR have reached,
+    /// unless the ISR is below its minimum size.
     ///
-    /// An ELR that is not empty says that the controller finds the ISR too small, by a
-    /// `min.insync.replicas` that may be newer than the one here: its members must keep on holding
-    /// everything committed.
+    /// A non-empty ELR means that the controller considers the ISR too small, possibly by a newer
+    /// `min.insync.replicas` than the local one. The high watermark must not advance then, so that
+    /// the ELR members keep having all committed records.
     private void maybeAdvanceHighWatermark() {
         var committed = context.committed();
         var isTooSmall = committed.isr().size() < committed.minIsr(context.config());
@@ -178,7 +180,7 @@ final class LeaderState implements EpochState {
         }
     }
 
-    /// Exclusive end of what every replica that is or may be in sync has on stable storage.
+    /// Returns the offset, exclusive, up to which all members of the maximal ISR have flushed.
     long minDurableOffset() {
         return endsOf(proposals.maximalIsr()).stream()
                 .mapToLong(ReplicaOffsets::durableOffset)
@@ -215,12 +217,12 @@ final class LeaderState implements EpochState {
                                 + " sync");
     }
 
-    /// How far all replicas are, this one first.
+    /// Returns the progress of all replicas, the leader first.
     List<ReplicaProgress> progress(long nowMs) {
         return sessions.progress(proposals.maximalIsr(), nowMs);
     }
 
-    /// What replicas are known to hold, in the order asked for.
+    /// Returns the known end offsets of the given replicas, in the same order.
     List<ReplicaOffsets> endsOf(Collection<Integer> members) {
         var ends = new ArrayList<ReplicaOffsets>(members.size());
         for (var member : members) {
@@ -229,7 +231,7 @@ final class LeaderState implements EpochState {
         return ends;
     }
 
-    /// Proposes another ISR if a member lags or a follower may join.
+    /// Proposes a new ISR if a member is lagging or a follower has caught up.
     private void maybeChangeIsr() {
         sessions.checkForPause();
         if (proposals.isPending()) {
@@ -249,11 +251,11 @@ final class LeaderState implements EpochState {
         }
     }
 
-    /// The sessions of those outside of the ISR that may join it, by node.
+    /// Returns the sessions of the followers outside the ISR that qualify to join it, by node id.
     private SortedMap<Integer, ReplicationSessionId> joinable() {
         var isFull = context.committed().isr().size() == context.committed().replicaIds().size();
         if (isFull) {
-            // With every acknowledgement, nearly always.
+            // This is the common case, and it runs for every acknowledgement.
             return Collections.emptySortedMap();
         }
         var joinable = new TreeMap<Integer, ReplicationSessionId>();

@@ -3,24 +3,27 @@ package dev.weir.replica.core;
 
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 
-/// How a follower's log relates to its leader's, told from its end and its last epoch alone
-/// (KIP-101, KIP-279): never from a high watermark.
+/// The result of checking whether a follower's log diverges from the leader's. The check uses only
+/// the follower's log end offset and last leader epoch, never a high watermark (KIP-101, KIP-279).
 sealed interface LogComparison {
 
-    /// All that the follower holds is in the leader's log: it goes on from its end.
+    /// The follower's log is a prefix of the leader's, so replication resumes at its end.
     record Matching() implements LogComparison {}
 
-    /// They part at or before the end of this epoch.
+    /// The logs diverge at or before `endOffset`, the end of `epoch` in the leader's log.
     record Diverged(int epoch, long endOffset) implements LogComparison {}
 
-    /// What comes next for the follower is not in the leader's log: it begins anew.
+    /// The leader's log does not contain the follower's next offset, so the follower must reset its
+    /// log.
     record ResetRequired() implements LogComparison {}
 
-    /// @param log the leader's
-    /// @param logEnd its end, exclusive
-    /// @param fetchOffset the follower's log end, exclusive
-    /// @param lastEpoch epoch of the follower's last batch; -1 if its log is empty: then it holds
-    ///   nothing that could differ
+    /// Compares a follower's log with the leader's.
+    ///
+    /// @param log the leader's log
+    /// @param logEnd the leader's log end offset, exclusive
+    /// @param fetchOffset the follower's log end offset, exclusive
+    /// @param lastEpoch the leader epoch of the follower's last batch, or -1 if its log is empty
+    ///   and so cannot diverge
     static LogComparison of(LogQuery log, long logEnd, long fetchOffset, int lastEpoch) {
         var logStart = log.logStartOffset();
         if (fetchOffset < logStart) {

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The three ends of this replica's log, all exclusive.
+/// Tracks how far a replica's log is flushed (`durable`), written (`appended`) and reserved for
+/// appends in progress (`assigned`). All three offsets are exclusive.
 ///
-/// **Invariant:** `durable <= appended <= assigned`. They fall only when an append was refused
-/// (`assigned`) or the log was cut.
+/// `durable <= appended <= assigned` always holds. The offsets decrease only when the log is
+/// truncated or, for `assigned`, when an append is rejected.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class LogEndOffsets {
 
-    /// What is in the log.
+    /// The log end offset.
     private long appended;
 
-    /// What has an offset: above `appended` while a leader's appends are under way.
+    /// The next offset to assign. It exceeds `appended` while a leader's appends are in progress.
     private long assigned;
 
-    /// What flushes prove.
+    /// The durable end offset, up to which the log is known to be flushed.
     private long durable;
 
     LogEndOffsets(RecoveredLogState log) {
@@ -32,7 +33,8 @@ final class LogEndOffsets {
         return durable;
     }
 
-    /// The end that counts for a topic's durability.
+    /// Returns the end offset at a durability level: the durable end offset for `FSYNC`, otherwise
+    /// the log end offset.
     long counted(Durability durability) {
         return durability == Durability.FSYNC ? durable : appended;
     }
@@ -45,43 +47,50 @@ final class LogEndOffsets {
         return durable >= appended;
     }
 
-    /// Where the next batch of a leader begins.
+    /// Returns the base offset of the leader's next batch.
     long assigned() {
         return assigned;
     }
 
-    /// Gives offsets to the records of a batch.
-    ///
-    /// @return offset of the first
+    /// Assigns offsets to the records of a batch and returns the first.
     long assign(int recordCount) {
         var baseOffset = assigned;
         assigned = baseOffset + recordCount;
         return baseOffset;
     }
 
-    /// What was assigned is in the log.
+    /// Records that all assigned offsets are now in the log.
     void onAppended(long endOffset) {
-        check(endOffset == assigned, "appended end is not the one assigned", endOffset);
+        check(
+                endOffset == assigned,
+                "the log end offset after an append differs from the assigned offset",
+                endOffset);
         appended = endOffset;
     }
 
-    /// A leader's batches are in the log.
+    /// Records that batches replicated from the leader are now in the log.
     void onReplicated(long endOffset) {
-        check(endOffset > appended, "a replicated append did not move the log end", endOffset);
+        check(
+                endOffset > appended,
+                "a replicated append did not advance the log end offset",
+                endOffset);
         appended = endOffset;
         assigned = endOffset;
     }
 
-    /// What was assigned and is not in the log never will be.
+    /// Releases the offsets that were assigned to rejected appends.
     void onAppendRejected() {
         assigned = appended;
     }
 
-    /// A flush proved this much.
+    /// Records a completed flush.
     ///
-    /// @return `true` if that is more than before
+    /// @return `true` if the durable end offset advanced
     boolean onFlushed(long durableEndOffset) {
-        check(durableEndOffset <= appended, "flushed more than appended", durableEndOffset);
+        check(
+                durableEndOffset <= appended,
+                "the flushed offset exceeds the log end offset",
+                durableEndOffset);
         if (durableEndOffset <= durable) {
             return false;
         }
@@ -89,26 +98,31 @@ final class LogEndOffsets {
         return true;
     }
 
-    /// The log was cut.
+    /// Records that the log was truncated to `endOffset`.
     void onTruncated(long endOffset) {
-        check(endOffset <= appended, "a truncation moved the log end up", endOffset);
+        check(endOffset <= appended, "a truncation increased the log end offset", endOffset);
         appended = endOffset;
         assigned = endOffset;
         durable = Math.min(durable, endOffset);
     }
 
-    /// The log is empty and begins here.
+    /// Records that the log is now empty and starts at `startOffset`.
     void reset(long startOffset) {
         appended = startOffset;
         assigned = startOffset;
         durable = startOffset;
     }
 
-    /// @throws IllegalStateException if the invariant does not hold
+    /// Checks the order of the end offsets and the high watermark.
+    ///
+    /// @throws IllegalStateException if an invariant is violated
     void check(long highWatermark) {
-        check(durable <= appended, "durable end above log end", durable);
-        check(appended <= assigned, "log end above what was assigned", appended);
-        check(highWatermark <= appended, "high watermark above log end", highWatermark);
+        check(durable <= appended, "the durable end offset exceeds the log end offset", durable);
+        check(appended <= assigned, "the log end offset exceeds the assigned offset", appended);
+        check(
+                highWatermark <= appended,
+                "the high watermark exceeds the log end offset",
+                highWatermark);
     }
 
     static void check(boolean condition, String message, long actual) {

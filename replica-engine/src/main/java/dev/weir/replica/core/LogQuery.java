@@ -3,18 +3,19 @@ package dev.weir.replica.core;
 
 import dev.weir.log.epoch.LeaderEpochHistory;
 
-/// What the replica asks of its log: questions, never a change. Answered as of everything appended.
+/// The read-only view of a partition's log that the replica state machine uses. Results reflect all
+/// appended batches, whether or not they are flushed.
 public interface LogQuery extends ProducerStateQuery {
 
-    /// First offset that is kept.
+    /// Returns the first retained offset.
     long logStartOffset();
 
-    /// Epoch of the last batch, -1 if there never was one.
+    /// Returns the leader epoch of the last batch, or -1 if the log never had one.
     int latestEpoch();
 
-    /// Which epoch wrote which offsets.
+    /// Returns the start offset of each leader epoch in the log.
     LeaderEpochHistory epochs();
 
-    /// Where a follower begins that has nothing in common with this log.
+    /// Returns the starting state for a follower whose log does not overlap this one.
     LogResetPoint resetPoint();
 }

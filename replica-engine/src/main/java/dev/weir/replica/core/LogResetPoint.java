@@ -3,9 +3,10 @@ package dev.weir.replica.core;
 
 import java.nio.ByteBuffer;
 
-/// Where a follower begins whose log has nothing in common with its leader's.
+/// The state from which a follower restarts its log when it does not overlap the leader's log.
 ///
-/// @param logStart first offset that the leader keeps
-/// @param epochHistory encoded: the epochs that begin below `logStart`, and no other
-/// @param producerStates encoded: what was known of producers at `logStart`
+/// @param logStart the leader's log start offset
+/// @param epochHistory the encoded history of exactly those leader epochs that start below
+///   `logStart`
+/// @param producerStates the encoded producer state as of `logStart`
 public record LogResetPoint(long logStart, ByteBuffer epochHistory, ByteBuffer producerStates) {}

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Who leads, as far as this replica knows: the hint in a NOT_LEADER answer.
+/// The current leader as known to this replica, returned to the client with a NOT_LEADER error.
 ///
-/// @param leaderId node that leads, or [PartitionAssignment#NO_LEADER]
-/// @param leaderEpoch its epoch
+/// @param leaderId the leader's node id, or [PartitionAssignment#NO_LEADER]
 public record NotLeaderHint(int leaderId, int leaderEpoch) {}

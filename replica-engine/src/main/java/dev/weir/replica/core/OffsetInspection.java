@@ -1,48 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// What a log has at one offset, committed or not.
+/// Describes what a log contains at one offset, committed or not: a record, or the reason why there
+/// is none. Used for diagnostics.
 public sealed interface OffsetInspection {
 
-    /// A record.
+    /// A record is stored at the offset.
     ///
-    /// @param timestampMs the record's own
+    /// @param timestampMs the record's timestamp
     record Stored(BatchHeader batch, long timestampMs) implements OffsetInspection {}
 
-    /// A control batch, which no consumer is given.
+    /// The offset belongs to a control batch, which is not delivered to consumers.
     record Control(BatchHeader batch) implements OffsetInspection {}
 
-    /// Nothing any more: compaction removed the record.
+    /// Compaction removed the record.
     ///
-    /// @param nextOffset at or above it the log goes on
+    /// @param nextOffset a lower bound for the offset of the next record
     record Compacted(long nextOffset) implements OffsetInspection {}
 
-    /// Nothing any more: it is below the log start.
+    /// The offset is below the log start offset.
     record Removed(long logStartOffset) implements OffsetInspection {}
 
-    /// Nothing yet.
+    /// The offset has not been written yet.
     ///
-    /// @param logEndOffset where the next record goes
+    /// @param logEndOffset the offset of the next record to be appended
     record Unwritten(long logEndOffset) implements OffsetInspection {}
 
-    /// Bytes that are not what was written.
+    /// The stored data is corrupt.
     record Corrupt() implements OffsetInspection {}
 
-    /// A batch that is stored as it was sent, and holds no records that anybody could read. None is
-    /// taken any more.
+    /// The batch is stored exactly as it was produced, but its records cannot be decoded. Such
+    /// batches are now rejected on produce.
     record Undecodable(BatchHeader batch) implements OffsetInspection {}
 
-    /// Nobody knows: the disk does not give it.
+    /// The data could not be read from disk.
     record Unreadable() implements OffsetInspection {}
 
     /// The header of a stored batch.
     ///
-    /// @param lastOffset inclusive
-    /// @param recordCount fewer than there are offsets where compaction removed some
-    /// @param compressionId as in the format
-    /// @param leaderEpoch of the leader that appended it
-    /// @param producerId -1 for none; then epoch and sequence are -1 as well
-    /// @param baseSequence of the first record
+    /// @param lastOffset the last offset, inclusive
+    /// @param recordCount the number of records; less than the number of offsets if compaction
+    ///   removed some
+    /// @param compressionId the compression codec id of the batch format
+    /// @param leaderEpoch the epoch of the leader that appended the batch
+    /// @param producerId the producer id, or -1 if there is none, in which case the producer epoch
+    ///   and base sequence are also -1
+    /// @param baseSequence the sequence number of the first record
     record BatchHeader(
             long baseOffset,
             long lastOffset,

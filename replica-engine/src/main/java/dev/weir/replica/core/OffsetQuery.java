@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Which offset is asked for.
+/// Specifies the offset that a list-offsets request looks up: earliest, latest, by timestamp, or
+/// the end of a leader epoch.
 public sealed interface OffsetQuery {
 
     /// The log start offset.
@@ -10,18 +11,20 @@ public sealed interface OffsetQuery {
     /// The high watermark.
     record Latest() implements OffsetQuery {}
 
-    /// The first record at or after a time; the high watermark when there is none below it.
+    /// The offset of the first record at or after a timestamp, or the high watermark if no
+    /// committed record matches.
     ///
     /// @param timestampMs milliseconds since the Unix epoch
     record ForTimestamp(long timestampMs) implements OffsetQuery {}
 
-    /// The record with the largest timestamp, the first of several; the high watermark when there
-    /// is none below it.
+    /// The offset of the first record with the largest timestamp, or the high watermark if there is
+    /// no committed record.
     record MaxTimestamp() implements OffsetQuery {}
 
-    /// Where the records end that leaders wrote up to an epoch: whoever has read further, read what
-    /// is not in the log any more. The answer names the epoch that it is about.
+    /// The end offset of the records written up to and including a leader epoch, like Kafka's
+    /// OffsetForLeaderEpoch. A consumer that read further in that epoch has read records that were
+    /// since truncated. The result includes the epoch that ends at the offset.
     ///
-    /// @param leaderEpoch at most the current leader's; above it, there is no answer
+    /// @param leaderEpoch at most the current leader epoch; a higher epoch has no result
     record EndOfEpoch(int leaderEpoch) implements OffsetQuery {}
 }

@@ -6,19 +6,21 @@ import dev.weir.common.DeletionBoundary;
 import java.util.List;
 import java.util.Optional;
 
-/// One partition as the metadata image states it.
+/// A partition's leader, replicas, ISR and ELR, as recorded in the cluster metadata.
 ///
-/// @param leaderId node that leads, or [#NO_LEADER]
-/// @param leaderEpoch rises with every change of leader, and with every restart of one
-/// @param partitionEpoch rises with every change of this state
-/// @param replicas all copies, the preferred leader first; never empty
-/// @param isr nodes in sync, a subset of `replicas`
-/// @param elr nodes that are not in sync and hold everything committed (KIP-966)
-/// @param fsyncUnconfirmed durability changed to `fsync`, and no leader has yet reported that every
-///   member of ISR and ELR holds everything on stable storage
-/// @param uncleanEpoch the last leader epoch that began without a replica known to hold everything
-///   committed: only of epochs before it may committed records be gone. 0: there was none
-/// @param deletion what somebody had deleted; only grows
+/// @param leaderId the leader's node id, or [#NO_LEADER]
+/// @param leaderEpoch increases whenever the leader changes or restarts
+/// @param partitionEpoch increases with every change to this state
+/// @param replicas all replicas, preferred leader first; never empty
+/// @param isr the node ids of the in-sync replicas, a subset of `replicas`
+/// @param elr the eligible leader replicas, which are not in the ISR but have all committed records
+///   (KIP-966)
+/// @param fsyncUnconfirmed whether durability changed to `fsync` and no leader has yet confirmed
+///   that all ISR and ELR members have flushed the existing records
+/// @param uncleanEpoch the last leader epoch that began without a replica known to have all
+///   committed records, or 0 if there was none; only committed records of earlier epochs may have
+///   been lost
+/// @param deletion the boundary below which records were deleted on request; only increases
 public record PartitionAssignment(
         int leaderId,
         int leaderEpoch,
@@ -30,7 +32,7 @@ public record PartitionAssignment(
         int uncleanEpoch,
         DeletionBoundary deletion) {
 
-    /// No node leads: the partition is offline.
+    /// The leader id of an offline partition.
     public static final int NO_LEADER = -1;
 
     public PartitionAssignment {
@@ -39,19 +41,29 @@ public record PartitionAssignment(
         elr = List.copyOf(elr);
         if (leaderId < NO_LEADER || leaderEpoch < 0 || partitionEpoch < 0) {
             throw new IllegalArgumentException(
-                    "leader " + leaderId + ", epochs " + leaderEpoch + ", " + partitionEpoch);
+                    "invalid assignment: leader "
+                            + leaderId
+                            + ", leader epoch "
+                            + leaderEpoch
+                            + ", partition epoch "
+                            + partitionEpoch);
         }
         var nodes = replicas.stream().map(AssignedReplica::nodeId).toList();
         if (nodes.isEmpty() || !nodes.containsAll(isr) || !nodes.containsAll(elr)) {
             throw new IllegalArgumentException(
-                    "isr " + isr + " and elr " + elr + " of replicas " + nodes);
+                    "ISR "
+                            + isr
+                            + " and ELR "
+                            + elr
+                            + " must be subsets of the non-empty replica list "
+                            + nodes);
         }
         if (leaderId != NO_LEADER && !isr.contains(leaderId)) {
-            throw new IllegalArgumentException("leader " + leaderId + " not in isr " + isr);
+            throw new IllegalArgumentException("leader " + leaderId + " is not in the ISR " + isr);
         }
     }
 
-    /// An assignment of a partition that never had an unclean election.
+    /// Creates the assignment of a partition that never had an unclean election.
     public PartitionAssignment(
             int leaderId,
             int leaderEpoch,
@@ -73,12 +85,12 @@ public record PartitionAssignment(
                 deletion);
     }
 
-    /// Nodes of the replicas, the preferred leader first.
+    /// Returns the node ids of the replicas, preferred leader first.
     public List<Integer> replicaIds() {
         return replicas.stream().map(AssignedReplica::nodeId).toList();
     }
 
-    /// The replica on a node, if it has one.
+    /// Returns the replica on a node, or empty if the node has none.
     public Optional<AssignedReplica> replica(int nodeId) {
         return replicas.stream().filter(replica -> replica.nodeId() == nodeId).findFirst();
     }

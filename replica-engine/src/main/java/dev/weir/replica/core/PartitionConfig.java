@@ -3,15 +3,18 @@ package dev.weir.replica.core;
 
 import java.util.Objects;
 
-/// What a partition obeys of its topic's configuration. Changes arrive with the image.
+/// The topic settings that control how a replica accepts and acknowledges writes. Updates arrive
+/// with the metadata image.
 ///
-/// @param durability what acks=all waits for: [Durability#REPLICATED] or [Durability#FSYNC]
-/// @param minInsyncReplicas smallest in-sync set, the leader included, that takes acks=all; what
-///   counts is the smaller of this and the number of replicas
-/// @param timestampAfterMaxMs how far a record's timestamp may lie ahead of the wall clock, in
-///   milliseconds (Kafka's `message.timestamp.after.max.ms`)
-/// @param timestampBeforeMaxMs how far the newest record of a batch may lie behind it
-/// @param maxBatchBytes largest batch taken from clients, in bytes
+/// @param durability the level that `acks=all` waits for: [Durability#REPLICATED] or
+///   [Durability#FSYNC]
+/// @param minInsyncReplicas the minimum ISR size for `acks=all`, including the leader; capped at
+///   the number of replicas when applied
+/// @param timestampAfterMaxMs how far a record's timestamp may be ahead of the wall clock (Kafka's
+///   `message.timestamp.after.max.ms`)
+/// @param timestampBeforeMaxMs how far a timestamp may be behind the wall clock (Kafka's
+///   `message.timestamp.before.max.ms`)
+/// @param maxBatchBytes the maximum size of a batch from a client
 /// @param usesLogAppendTime whether the leader replaces record timestamps with its own time
 ///   (KIP-32)
 public record PartitionConfig(
@@ -25,16 +28,16 @@ public record PartitionConfig(
     /// One hour, in milliseconds.
     public static final long DEFAULT_TIMESTAMP_AFTER_MAX_MS = 60 * 60 * 1000L;
 
-    /// `fsync`, one in-sync replica, one hour.
+    /// The defaults: `fsync` durability, one in-sync replica, and timestamps up to one hour ahead.
     public static final PartitionConfig DEFAULT =
             new PartitionConfig(Durability.FSYNC, 1, DEFAULT_TIMESTAMP_AFTER_MAX_MS);
 
-    /// Takes records of any age.
+    /// Creates a configuration that accepts records of any age.
     public PartitionConfig(Durability durability, int minInsyncReplicas, long timestampAfterMaxMs) {
         this(durability, minInsyncReplicas, timestampAfterMaxMs, Long.MAX_VALUE);
     }
 
-    /// Takes batches of any size that the node takes.
+    /// Creates a configuration with no topic-level limit on the batch size.
     public PartitionConfig(
             Durability durability,
             int minInsyncReplicas,
@@ -52,16 +55,18 @@ public record PartitionConfig(
     public PartitionConfig {
         Objects.requireNonNull(durability);
         if (durability == Durability.LEADER) {
-            throw new IllegalArgumentException("no topic has durability LEADER");
+            throw new IllegalArgumentException(
+                    "a topic's durability must be REPLICATED or FSYNC, not LEADER");
         }
         if (minInsyncReplicas < 1) {
-            throw new IllegalArgumentException("minInsyncReplicas " + minInsyncReplicas + " < 1");
+            throw new IllegalArgumentException(
+                    "minInsyncReplicas must be at least 1, but is " + minInsyncReplicas);
         }
         if (timestampAfterMaxMs < 0 || timestampBeforeMaxMs < 0) {
             throw new IllegalArgumentException(
-                    "timestampAheadMaxMs "
+                    "timestamp limits must not be negative: timestampAfterMaxMs "
                             + timestampAfterMaxMs
-                            + ", timestampBehindMaxMs "
+                            + ", timestampBeforeMaxMs "
                             + timestampBeforeMaxMs);
         }
     }

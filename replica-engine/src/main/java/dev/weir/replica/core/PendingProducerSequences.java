@@ -7,10 +7,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 
-/// The sequences of batches that are decided but not yet in the log, laid over what the log knows:
-/// several batches of one producer may be decided in one turn and written together.
+/// Tracks the sequence numbers of idempotent batches that have been assigned offsets but are not in
+/// the log yet. It overlays the log's producer state, because several batches of one producer may
+/// be accepted in one mailbox turn and written together.
 ///
-/// Owned by the replica; not thread-safe. Bounded by the batches of one turn.
+/// Not thread-safe: owned by the replica's state machine. Holds at most the batches of one turn.
 final class PendingProducerSequences {
 
     private record PendingBatch(
@@ -29,7 +30,7 @@ final class PendingProducerSequences {
         this.log = log;
     }
 
-    /// Judges a sequenced batch as if everything decided were in the log.
+    /// Checks an idempotent batch's sequence as if all pending batches were already in the log.
     SequenceCheck check(BatchSummary batch, long wallMs) {
         var producer = producers.get(batch.producerId());
         if (producer == null) {
@@ -59,7 +60,7 @@ final class PendingProducerSequences {
                 : new SequenceCheck.OutOfOrder(expected);
     }
 
-    /// Notes that a sequenced batch was given an offset.
+    /// Records that an idempotent batch was assigned `baseOffset`.
     ///
     /// @param maxTimestampMs the largest timestamp of the batch as it will be stored
     void add(BatchSummary batch, long baseOffset, long maxTimestampMs) {
@@ -77,7 +78,7 @@ final class PendingProducerSequences {
                         maxTimestampMs));
     }
 
-    /// Forgets all: they are in the log now, or never will be.
+    /// Discards all pending batches, once they have been appended or rejected.
     void clear() {
         producers.clear();
     }

@@ -8,15 +8,18 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
 
-/// Produces whose batch is decided, and whose answer waits for an offset to be passed.
+/// A queue of accepted produce requests that are waiting for the log end offset or the high
+/// watermark to pass their batch, like Kafka's produce purgatory.
 ///
-/// Owned by the replica; not thread-safe. Bounded: [#isFull] is asked before anything is appended.
+/// Not thread-safe: owned by the replica's state machine. Bounded: callers check [#isFull] before
+/// they append.
 final class PendingProduces {
 
-    /// One that waits.
+    /// A produce request that is waiting for its response.
     ///
-    /// @param baseOffset offset of the batch's first record
-    /// @param endOffset the answer is due when this, exclusive, is reached
+    /// @param baseOffset the offset of the batch's first record
+    /// @param endOffset the end of the batch, exclusive; the request completes when this offset is
+    ///   reached
     record PendingProduce(
             ProduceTicket ticket,
             Acks acks,
@@ -28,22 +31,22 @@ final class PendingProduces {
             long deadlineMs,
             long sequenceNumber) {}
 
-    /// Duplicates wait for offsets that lie before those of the batches ahead of them; equal ends
-    /// are answered in the order they came.
+    /// Orders by end offset, then by arrival. Arrival order alone is not enough, because a
+    /// duplicate waits for a lower offset than the batches that arrived before it.
     private static final Comparator<PendingProduce> BY_END =
             Comparator.comparingLong(PendingProduce::endOffset)
                     .thenComparingLong(PendingProduce::sequenceNumber);
 
     private final int maxCount;
     private final int maxCountPerProducer;
-    // Both begin small: each partition has them, and most have few producers.
+    // Both start small, because every partition has them and most have few producers.
     private final PriorityQueue<PendingProduce> queue = new PriorityQueue<>(1, BY_END);
     private final HashMap<Long, Integer> countByProducer = new HashMap<>(2);
     private long nextSequenceNumber;
 
-    /// @param maxCount most that may wait
-    /// @param maxCountPerProducer most of one producer id, duplicates not counted: as many as the
-    ///   log remembers batches, so that every retry is recognised
+    /// @param maxCount the maximum number of pending requests
+    /// @param maxCountPerProducer the maximum per producer id, not counting duplicates; matches the
+    ///   number of batches in the log's producer state, so that every retry is detected
     PendingProduces(int maxCount, int maxCountPerProducer) {
         this.maxCount = maxCount;
         this.maxCountPerProducer = maxCountPerProducer;
@@ -62,7 +65,8 @@ final class PendingProduces {
         return queue.isEmpty();
     }
 
-    /// The end that the next answer waits for; [Long#MAX_VALUE] if nothing waits.
+    /// Returns the lowest end offset that a request waits for, or [Long#MAX_VALUE] if the queue is
+    /// empty.
     long nextEndOffset() {
         var next = queue.peek();
         return next == null ? Long.MAX_VALUE : next.endOffset();
@@ -74,7 +78,8 @@ final class PendingProduces {
             boolean duplicate,
             long logAppendTimeMs) {
         if (isFull()) {
-            throw new IllegalStateException("more than " + maxCount + " unanswered produces");
+            throw new IllegalStateException(
+                    "more than " + maxCount + " produce requests are pending");
         }
         var producerId = produce.batch().producerId();
         queue.add(
@@ -93,26 +98,26 @@ final class PendingProduces {
         }
     }
 
-    /// Takes out all whose end is reached, lowest end first.
+    /// Removes the requests whose end offset is at most `offset`, lowest first.
     void takeReached(long offset, Consumer<PendingProduce> callback) {
         while (nextEndOffset() <= offset) {
             callback.accept(untrack(queue.remove()));
         }
     }
 
-    /// Takes out all whose deadline has come, lowest end first.
+    /// Removes the requests whose deadline has passed, lowest end offset first.
     void takeExpired(long nowMs, Consumer<PendingProduce> callback) {
         takeIf(queue.stream().filter(pending -> pending.deadlineMs() <= nowMs).toList(), callback);
     }
 
-    /// Takes out all that wait for more than the log holds: their append was refused.
+    /// Removes the requests that end above the log end offset, because their append was rejected.
     void takeAbove(long logEndOffset, Consumer<PendingProduce> callback) {
         takeIf(
                 queue.stream().filter(pending -> pending.endOffset() > logEndOffset).toList(),
                 callback);
     }
 
-    /// Takes out all, lowest end first.
+    /// Removes all requests, lowest end offset first.
     void takeAll(Consumer<PendingProduce> callback) {
         takeReached(Long.MAX_VALUE - 1, callback);
     }

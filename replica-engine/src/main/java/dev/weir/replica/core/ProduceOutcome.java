@@ -3,27 +3,27 @@ package dev.weir.replica.core;
 
 import java.util.List;
 
-/// The answer to one produce. Every case but `Accepted` means that this attempt appended nothing,
-/// unless the case says otherwise.
+/// The result of producing one batch to a partition. Unless a case states otherwise, every case
+/// other than `Accepted` means that this attempt appended nothing.
 public sealed interface ProduceOutcome {
 
-    /// The batch is in the log, as safe as the receipt says.
+    /// The batch is in the log, with the durability stated in the receipt.
     record Accepted(ProduceReceipt receipt) implements ProduceOutcome {}
 
-    /// This replica does not lead, or leads in another epoch than the request named. NOT_LEADER:
-    /// refresh and retry.
+    /// NOT_LEADER: this replica is not the leader, or its leader epoch differs from the request's.
+    /// The client should refresh its metadata and retry.
     ///
-    /// @param outcomeUnknown the batch was appended before the leadership ended; it may or may not
-    ///   survive. Only a retry with the same sequence tells.
+    /// @param outcomeUnknown whether the batch was appended before leadership was lost, so that it
+    ///   may or may not survive; only a retry with the same sequence resolves this
     record Rejected(NotLeaderHint hint, boolean outcomeUnknown) implements ProduceOutcome {}
 
-    /// NOT_ENOUGH_REPLICAS: the in-sync set is smaller than the topic demands for acks=all.
+    /// NOT_ENOUGH_REPLICAS: the ISR is smaller than the topic requires for `acks=all`.
     record NotEnoughReplicas(int isrCount, int minInsyncReplicas) implements ProduceOutcome {}
 
-    /// CORRUPT_BATCH: the bytes are not one acceptable batch.
+    /// CORRUPT_BATCH: the data is not exactly one valid batch.
     ///
-    /// @param field the field at fault, or `batch`
-    /// @param reason fit for the sender
+    /// @param field the invalid field, or `batch`
+    /// @param reason safe to send to the producer
     record CorruptBatch(String field, String reason) implements ProduceOutcome {}
 
     /// INVALID_RECORD: the topic is compacted, and records of the batch have no key.
@@ -32,65 +32,67 @@ public sealed interface ProduceOutcome {
     /// @param indexes positions of the first ones in the batch, from 0; never empty
     record MissingKeys(int count, List<Integer> indexes) implements ProduceOutcome {}
 
-    /// MESSAGE_TOO_LARGE.
+    /// MESSAGE_TOO_LARGE: the batch exceeds the size limit.
     record BatchTooLarge(int sizeBytes, int limitBytes) implements ProduceOutcome {}
 
-    /// MESSAGE_TOO_LARGE: readers could not be sent a record.
+    /// MESSAGE_TOO_LARGE: a record is too large to be delivered to consumers.
     ///
-    /// @param recordIndex its place in the batch, from 0
+    /// @param recordIndex the record's position in the batch, from 0
     record RecordTooLarge(int recordIndex, int sizeBytes, int limitBytes)
             implements ProduceOutcome {}
 
-    /// DECOMPRESSED_SIZE_EXCEEDED.
+    /// DECOMPRESSED_SIZE_EXCEEDED: the batch exceeds the size limit when decompressed.
     record DecompressedTooLarge(int compressedBytes, long limitBytes) implements ProduceOutcome {}
 
-    /// INVALID_TIMESTAMP: timestamps of records are too far from the wall clock.
+    /// INVALID_TIMESTAMP: record timestamps are too far from the wall clock.
     ///
-    /// @param timestampMs of the first such record
+    /// @param timestampMs the timestamp of the first such record
     /// @param limitMs the limit that it exceeds
-    /// @param indexes positions of the first such records in the batch, from 0; never empty
+    /// @param indexes the positions of the first such records in the batch, from 0; never empty
     record InvalidTimestamp(long timestampMs, long limitMs, List<Integer> indexes)
             implements ProduceOutcome {}
 
-    /// OUT_OF_ORDER_SEQUENCE: a gap, or a batch older than the last five of its producer.
+    /// OUT_OF_ORDER_SEQUENCE: the sequence has a gap, or the batch is older than the producer's
+    /// last five.
     ///
-    /// @param expectedSequence the only new sequence that would be taken
+    /// @param expectedSequence the only new sequence number that would be accepted
     record OutOfOrderSequence(long producerId, int expectedSequence, int actualSequence)
             implements ProduceOutcome {}
 
-    /// PRODUCER_FENCED: a newer epoch of this producer id has written.
+    /// PRODUCER_FENCED: this producer id has already written with a newer epoch.
     record ProducerFenced(long producerId, int currentEpoch, int requestEpoch)
             implements ProduceOutcome {}
 
-    /// UNKNOWN_PRODUCER_ID: the partition no longer knows the producer, and the batch is not a
-    /// first one. The client takes a new epoch and starts again at sequence 0.
+    /// UNKNOWN_PRODUCER_ID: the partition has no state for the producer, and the batch is not its
+    /// first. The client bumps its epoch and restarts at sequence 0.
     record UnknownProducerId(long producerId) implements ProduceOutcome {}
 
-    /// OFFSET_OUT_OF_RANGE: a batch that keeps its offsets begins elsewhere than the log ends.
-    /// Nothing was stored.
+    /// OFFSET_OUT_OF_RANGE: a batch that keeps its own offsets does not start at the log end
+    /// offset.
     record OffsetMismatch(long baseOffset, long logEndOffset) implements ProduceOutcome {}
 
-    /// Pressure: the partition's queue, or its list of unanswered produces, is full. Retry later.
+    /// Backpressure: the partition's mailbox or its queue of pending produce requests is full. The
+    /// client should retry later.
     record Overloaded(String resource) implements ProduceOutcome {}
 
-    /// LOG_DIR_FULL: no space. Writes recover when space returns; reads go on.
+    /// LOG_DIR_FULL: the disk is full. Reads continue, and writes resume when space is freed.
     ///
-    /// @param reason what is missing, for people
+    /// @param reason a human-readable description of the shortage
     record LogDirFull(String reason) implements ProduceOutcome {}
 
-    /// LOG_DIR_OFFLINE: the directory failed or the partition stopped itself.
+    /// LOG_DIR_OFFLINE: the data directory failed or the replica took itself offline.
     ///
-    /// @param outcomeUnknown the batch was decided before that; it may or may not be in the log
-    ///   after a restart. Only a retry with the same sequence tells.
+    /// @param outcomeUnknown whether the batch was accepted before the failure, so that it may or
+    ///   may not be in the log after a restart; only a retry with the same sequence resolves this
     record LogDirOffline(String reason, boolean outcomeUnknown) implements ProduceOutcome {}
 
-    /// The deadline passed while the batch waited for its acknowledgement. It is in the log and may
-    /// become committed at any time.
+    /// The deadline passed before the batch was committed. It is in the log and may still be
+    /// committed at any time.
     record TimedOut() implements ProduceOutcome {}
 
-    /// The topic was deleted, or the node shuts down.
+    /// The topic was deleted or the node is shutting down.
     ///
-    /// @param outcomeUnknown the batch was decided before that; it may or may not be in the log.
-    ///   Otherwise it came afterwards, and nothing was stored.
+    /// @param outcomeUnknown whether the batch was accepted before the partition closed, so that it
+    ///   may or may not be in the log; if `false`, nothing was stored
     record Closed(boolean outcomeUnknown) implements ProduceOutcome {}
 }

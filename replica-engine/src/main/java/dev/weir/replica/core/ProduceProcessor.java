@@ -4,10 +4,10 @@ package dev.weir.replica.core;
 import java.util.List;
 import java.util.function.Function;
 
-/// The produces of a leader: decides about each, and answers it when the log or the high watermark
-/// has reached it.
+/// Processes produce requests on the leader. Validates each batch, assigns its offsets, and
+/// completes the request when the batch is appended or, for `acks=all`, committed.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class ProduceProcessor {
 
     /// The largest backward step of the clock that counts as reordering between request threads.
@@ -17,10 +17,11 @@ final class ProduceProcessor {
     private final PendingProducerSequences unappended;
     private final ProduceValidator validator;
 
-    /// Decided, and answered at the latest when the high watermark has passed them.
+    /// The `acks=all` requests, which complete at the latest when the high watermark passes their
+    /// batch.
     private final PendingProduces awaitingCommit;
 
-    /// Decided, and answered when the batch is in the leader's log.
+    /// The other requests, which complete when their batch is in the leader's log.
     private final PendingProduces awaitingAppend;
 
     private long lastAppendTimeMs;
@@ -40,16 +41,17 @@ final class ProduceProcessor {
         return awaitingCommit.isEmpty() && awaitingAppend.isEmpty();
     }
 
-    /// Whether a deadline may come.
+    /// Returns whether a pending request can time out.
     boolean wantsTicks() {
         return !awaitingCommit.isEmpty();
     }
 
-    /// Decides about a batch that this leader may take.
+    /// Appends, deduplicates or rejects a batch. The caller has checked that this replica is the
+    /// leader.
     void onProduce(ReplicaEvent.Produce produce) {
         var waiting = produce.acks() == Acks.ALL ? awaitingCommit : awaitingAppend;
         if (waiting.isFull()) {
-            respond(produce.ticket(), new ProduceOutcome.Overloaded("unanswered produces"));
+            respond(produce.ticket(), new ProduceOutcome.Overloaded("pending produce requests"));
             return;
         }
         long end = context.ends().assigned();
@@ -80,7 +82,7 @@ final class ProduceProcessor {
         if (waiting.isFullFor(batch.producerId())) {
             respond(
                     produce.ticket(),
-                    new ProduceOutcome.Overloaded("unanswered batches of one producer"));
+                    new ProduceOutcome.Overloaded("pending batches per producer"));
             return;
         }
         var baseOffset = context.ends().assign(batch.recordCount());
@@ -102,7 +104,8 @@ final class ProduceProcessor {
                         appendTimeMs));
     }
 
-    /// Whether the leader sets the batch's time. A copy from another log keeps its timestamps.
+    /// Returns whether the leader sets the batch's timestamp. A batch copied from another log keeps
+    /// its timestamps.
     private boolean usesLogAppendTime(ReplicaEvent.Produce produce) {
         return context.config().usesLogAppendTime() && produce.baseOffset().isEmpty();
     }
@@ -117,12 +120,12 @@ final class ProduceProcessor {
         return lastAppendTimeMs;
     }
 
-    /// What was decided is in the log.
+    /// Called when all accepted batches are in the log.
     void onAppended() {
         unappended.clear();
     }
 
-    /// What was decided is not in the log and never will be.
+    /// Fails the requests whose batches could not be appended.
     void onAppendRejected(ProduceOutcome rejection) {
         unappended.clear();
         var logEnd = context.ends().appended();
@@ -130,9 +133,10 @@ final class ProduceProcessor {
         awaitingCommit.takeAbove(logEnd, pending -> respond(pending.ticket(), rejection));
     }
 
-    /// Answers all whose end is reached.
+    /// Completes the requests whose batches have been appended or committed, as their `acks`
+    /// requires.
     ///
-    /// @param endsOf what replicas are known to hold
+    /// @param endsOf returns the known end offsets of the given replicas
     void completeReached(Function<List<Integer>, List<ReplicaOffsets>> endsOf) {
         awaitingAppend.takeReached(context.ends().appended(), pending -> accept(pending, endsOf));
         awaitingCommit.takeReached(
@@ -157,13 +161,13 @@ final class ProduceProcessor {
         awaitingCommit.takeExpired(context.nowMs(), pending -> respond(pending.ticket(), timedOut));
     }
 
-    /// Answers all.
+    /// Completes all pending requests with `outcome`.
     void completeAll(ProduceOutcome outcome) {
         awaitingAppend.takeAll(pending -> respond(pending.ticket(), outcome));
         awaitingCommit.takeAll(pending -> respond(pending.ticket(), outcome));
     }
 
-    /// Forgets what was decided and is not in the log.
+    /// Discards the sequence numbers of batches that were accepted but not appended.
     void clearUnappended() {
         unappended.clear();
     }

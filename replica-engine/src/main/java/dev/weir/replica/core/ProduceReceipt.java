@@ -3,15 +3,19 @@ package dev.weir.replica.core;
 
 import java.util.List;
 
-/// Where an accepted batch is, and how safe it was when this was written.
+/// The acknowledgement of a produced batch: its offsets, and the replicas and durability level that
+/// it had reached at the time of the response.
 ///
-/// @param baseOffset offset of its first record; the others follow densely
-/// @param recordCount records in it
-/// @param leaderEpoch epoch of the leader that answers
-/// @param durability the level that is reached, never the one merely asked for
-/// @param replicas ids of the nodes known to hold it, the leader included, ascending
-/// @param durableReplicas ids of the nodes known to have it on stable storage, ascending
-/// @param duplicate the same batch had been accepted before; nothing was appended now
+/// @param baseOffset the offset of the first record; the others follow consecutively
+/// @param recordCount the number of records in the batch
+/// @param leaderEpoch the epoch of the responding leader
+/// @param durability the level actually reached, not the level requested
+/// @param replicas the ids of the nodes known to have the batch, including the leader, in ascending
+///   order
+/// @param durableReplicas the ids of the nodes known to have it on stable storage, in ascending
+///   order
+/// @param duplicate whether the batch had been accepted before, so that this request appended
+///   nothing
 /// @param logAppendTimeMs the timestamp that the leader gave all its records, in milliseconds since
 ///   the Unix epoch, or [#NO_TIMESTAMP]; for a duplicate, that of the original append
 public record ProduceReceipt(

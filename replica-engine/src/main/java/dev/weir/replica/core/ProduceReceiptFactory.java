@@ -4,14 +4,15 @@ package dev.weir.replica.core;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Writes receipts: what is known of a batch at the moment of the answer, never what was asked for.
+/// Builds the [ProduceReceipt] for a completed produce request from the replicas' known end
+/// offsets. The receipt states the durability that was reached, not the one that was requested.
 final class ProduceReceiptFactory {
 
     private ProduceReceiptFactory() {}
 
-    /// @param leaderEpoch of the leader that answers
-    /// @param ends of all replicas, by ascending node id
-    /// @param isr committed in-sync replicas
+    /// @param leaderEpoch the epoch of the responding leader
+    /// @param ends the end offsets of all replicas, in ascending order of node id
+    /// @param isr the committed ISR
     static ProduceReceipt of(
             PendingProduces.PendingProduce pending,
             int leaderEpoch,
@@ -38,7 +39,8 @@ final class ProduceReceiptFactory {
                 pending.logAppendTimeMs());
     }
 
-    /// Only acks=all waits for the high watermark; the others know of no replica but the leader.
+    /// Only `acks=all` waits for the high watermark, so other requests are guaranteed no more than
+    /// the leader's append.
     private static Durability durabilityReached(
             Acks acks, List<Integer> durableHolders, List<Integer> isr) {
         if (acks != Acks.ALL) {

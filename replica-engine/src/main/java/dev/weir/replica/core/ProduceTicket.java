@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Stands for one produce in the replica's hands: the shell's object, which holds the batch's bytes
-/// and the one to be answered. The replica only passes it on; equality is identity.
+/// An opaque handle that identifies a produce request in the replica state machine. The caller's
+/// implementation holds the batch and the listener; the state machine only passes it back in
+/// effects. Compared by identity.
 public interface ProduceTicket {}

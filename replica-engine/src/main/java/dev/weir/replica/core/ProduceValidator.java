@@ -3,21 +3,22 @@ package dev.weir.replica.core;
 
 import dev.weir.log.producer.SequenceCheck;
 
-/// Decides about one batch before anything is written.
+/// Decides whether a produced batch is appended, treated as a duplicate or rejected, based on the
+/// ISR size and the producer's sequence number.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class ProduceValidator {
 
-    /// What becomes of the batch.
+    /// The result of validating a batch.
     sealed interface Decision {
 
-        /// It goes to the end of the log.
+        /// The batch is to be appended.
         record Append() implements Decision {}
 
-        /// It is in the log, or decided, already.
+        /// The batch duplicates one that is in the log or about to be appended.
         record Duplicate(long baseOffset, long maxTimestampMs) implements Decision {}
 
-        /// It is not taken.
+        /// The batch is rejected.
         record Reject(ProduceOutcome outcome) implements Decision {}
     }
 
@@ -27,10 +28,10 @@ final class ProduceValidator {
         this.sequences = sequences;
     }
 
-    /// Checks the size of the in-sync set and the producer's sequence.
+    /// Checks the ISR size and the producer's sequence number.
     ///
-    /// @param isrCount committed in-sync replicas, the leader included
-    /// @param minIsr members that acks=all demands
+    /// @param isrCount the size of the committed ISR, including the leader
+    /// @param minIsr the minimum ISR size for `acks=all`
     Decision decide(ReplicaEvent.Produce produce, int isrCount, int minIsr) {
         if (produce.acks() == Acks.ALL && isrCount < minIsr) {
             return reject(new ProduceOutcome.NotEnoughReplicas(isrCount, minIsr));

@@ -3,13 +3,14 @@ package dev.weir.replica.core;
 
 import dev.weir.log.producer.SequenceCheck;
 
-/// What the log knows of producers: a question, never a change.
+/// Read-only access to a log's producer state, for checking the sequence numbers of idempotent
+/// batches.
 @FunctionalInterface
 public interface ProducerStateQuery {
 
-    /// Judges a sequenced batch against the batches that are in the log.
+    /// Checks an idempotent batch's epoch and sequence against the batches in the log.
     ///
-    /// @param nowMs wall time, milliseconds since the Unix epoch
+    /// @param nowMs the wall-clock time, in milliseconds since the Unix epoch
     SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs);
 }

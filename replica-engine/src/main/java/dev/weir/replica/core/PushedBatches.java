@@ -3,13 +3,13 @@ package dev.weir.replica.core;
 
 import java.nio.ByteBuffer;
 
-/// Bytes of whole batches on their way from a leader to a follower.
+/// A buffer of whole record batches that a leader replicates to a follower.
 ///
-/// **Ownership:** whoever consumes or drops them calls [#release] exactly once; the bytes are not
-/// looked at afterwards.
+/// The code that consumes or discards the batches must call [#release] exactly once, and must not
+/// access the buffer afterwards.
 public interface PushedBatches {
 
-    /// No batches: an empty push.
+    /// The contents of an empty push.
     PushedBatches NONE =
             new PushedBatches() {
                 private static final ByteBuffer EMPTY = ByteBuffer.allocate(0).asReadOnlyBuffer();
@@ -26,16 +26,16 @@ public interface PushedBatches {
 
                 @Override
                 public void release() {
-                    // There is nothing to give back.
+                    // There is nothing to release.
                 }
             };
 
-    /// The bytes, between position and limit.
+    /// Returns the batches, between the buffer's position and limit.
     ByteBuffer buffer();
 
-    /// How many bytes.
+    /// Returns the total size of the batches.
     int sizeBytes();
 
-    /// Gives the bytes back.
+    /// Releases the buffer.
     void release();
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// A log as recovery left it.
+/// The offsets and last leader epoch of a log after recovery, from which a replica is initialized.
 ///
-/// @param logStartOffset first offset kept
-/// @param logEndOffset exclusive end
-/// @param durableEndOffset exclusive end of what is on stable storage
-/// @param latestEpoch epoch of the last batch, -1 if there never was one
-/// @param highWatermark the checkpointed one, whatever it is; 0 if there is none
+/// @param logStartOffset the first retained offset
+/// @param logEndOffset the end of the log, exclusive
+/// @param durableEndOffset the end of the records on stable storage, exclusive
+/// @param latestEpoch the leader epoch of the last batch, or -1 if the log never had one
+/// @param highWatermark the checkpointed high watermark, which may be outside the log's range; 0 if
+///   there is none
 public record RecoveredLogState(
         long logStartOffset,
         long logEndOffset,
@@ -20,16 +21,16 @@ public record RecoveredLogState(
                 || durableEndOffset < logStartOffset
                 || logEndOffset < durableEndOffset) {
             throw new IllegalArgumentException(
-                    "log from "
+                    "inconsistent log offsets: start "
                             + logStartOffset
-                            + " to "
+                            + ", end "
                             + logEndOffset
-                            + ", durable to "
+                            + ", durable end "
                             + durableEndOffset);
         }
     }
 
-    /// A high watermark that the log can vouch for.
+    /// Returns the checkpointed high watermark, clamped to the log's range.
     long startingHighWatermark() {
         return Math.clamp(highWatermark, logStartOffset, logEndOffset);
     }

@@ -4,10 +4,10 @@ package dev.weir.replica.core;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What the parts of one replica share: its log's ends, the high watermark, the committed state,
-/// and the effects of the event in hand.
+/// The state shared by the components of one replica's state machine: the log end offsets, the high
+/// watermark, the committed partition metadata, and the effects of the current event.
 ///
-/// Owned by the replica; not thread-safe.
+/// Not thread-safe: owned by the replica's state machine.
 final class ReplicaContext {
 
     private final ReplicaIdentity identity;
@@ -34,9 +34,10 @@ final class ReplicaContext {
         this.highWatermark = new HighWatermark(state.startingHighWatermark());
     }
 
-    /// Begins an event.
+    /// Starts processing an event.
     ///
-    /// @return the effects of the one before if it was not finished, for it broke an invariant
+    /// @return the effects of the previous event if it was aborted by an invariant violation;
+    ///   otherwise an empty list
     List<ReplicaEffect> begin(long eventMs) {
         var before = effects;
         effects = new ArrayList<>(4);
@@ -44,8 +45,8 @@ final class ReplicaContext {
         return before;
     }
 
-    /// Ends an event. Its effects are the caller's: they lead to whole batches and connections,
-    /// which a partition that gets no further event must not keep.
+    /// Finishes the event and hands its effects to the caller. The context drops its reference to
+    /// them, because they refer to batches and connections that an idle partition must not retain.
     List<ReplicaEffect> finish() {
         var finished = effects;
         effects = List.of();
@@ -84,22 +85,23 @@ final class ReplicaContext {
         return highWatermark;
     }
 
-    /// The log ends here now, after a cut or a reset.
+    /// Reports the loss of committed records if a truncation or reset moved the log end offset
+    /// below the high watermark.
     void onTruncated(long logEnd) {
         if (logEnd < highWatermark.offset()) {
             emit(new ReplicaEffect.ReportCommittedTruncation(highWatermark.offset(), logEnd));
         }
     }
 
-    /// Whether the log may be cut at an offset, as a leader's log wants it: what this replica knows
-    /// to be committed goes only after an election whose leader might lack it. A leader without it
-    /// and without such an election has lost it, by an old copy of its disk for example.
+    /// Returns whether the log may be truncated to `logEnd` to match the leader. Records below the
+    /// high watermark may be removed only after an unclean election. A leader that lacks them
+    /// without one has lost data, for example because its disk was restored from an old copy.
     boolean mayTruncateTo(long logEnd) {
         var committedEnd = highWatermark.offset();
         return logEnd >= committedEnd || epochBefore(committedEnd) < committed.uncleanEpoch();
     }
 
-    /// The leader epoch of the last record below an offset; -1 if there is none.
+    /// Returns the leader epoch of the last record below `offset`, or -1 if there is none.
     private int epochBefore(long offset) {
         var epoch = -1;
         for (var entry : log.epochs().entries()) {
@@ -110,7 +112,7 @@ final class ReplicaContext {
         return epoch;
     }
 
-    /// Whether the last append, in any role, was refused for lack of disk space.
+    /// Returns whether the last append, in any role, was rejected for lack of disk space.
     boolean isDiskFull() {
         return isDiskFull;
     }
@@ -135,12 +137,13 @@ final class ReplicaContext {
         config = newConfig;
     }
 
-    /// The end of this log that counts for the topic's durability.
+    /// Returns this log's end offset at the topic's durability level.
     long countedEnd() {
         return ends.counted(config.durability());
     }
 
-    /// Asks for a flush if the topic's durability wants one now.
+    /// Requests a flush of any unflushed records if the topic's durability is `fsync` or `force` is
+    /// set.
     void requestFlush(boolean force) {
         var wanted = force || config.durability() == Durability.FSYNC;
         if (wanted && !ends.isFlushed()) {
@@ -148,8 +151,8 @@ final class ReplicaContext {
         }
     }
 
-    /// A session of this process that no leader has seen: time makes it higher than those of a
-    /// replica of the same partition that this process had before.
+    /// Returns a new session id. Its number is at least the current time, so it exceeds those of
+    /// any earlier replica of the same partition in this process.
     ReplicationSessionId nextSession() {
         lastSessionNumber = Math.max(lastSessionNumber + 1, nowMs);
         return new ReplicationSessionId(identity.incarnation(), lastSessionNumber);

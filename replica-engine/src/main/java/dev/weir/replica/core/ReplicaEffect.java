@@ -6,95 +6,101 @@ import dev.weir.common.IsrMember;
 import java.util.List;
 import java.util.SortedSet;
 
-/// Something a replica wants done.
+/// An action that the replica state machine returns for its caller to perform, such as appending a
+/// batch, sending a message or completing a request.
 public sealed interface ReplicaEffect {
 
-    /// Write the ticket's batch at the end of the log. Those of one turn may be written together,
-    /// in order; then `Appended` or `AppendRejected` is due.
+    /// Appends the ticket's batch to the log. The appends of one mailbox turn may be written
+    /// together, in order. The caller must then deliver `Appended` or `AppendRejected`.
     ///
-    /// @param baseOffset offset that its first record gets
-    /// @param leaderEpoch epoch to be stamped into it
-    /// @param logAppendTimeMs the timestamp to stamp into the batch, or
+    /// @param baseOffset the offset to assign to the first record
+    /// @param leaderEpoch the leader epoch to write into the batch
+    /// @param logAppendTimeMs the timestamp to write into the batch, or
     ///   [ProduceReceipt#NO_TIMESTAMP]
     record Append(ProduceTicket ticket, long baseOffset, int leaderEpoch, long logAppendTimeMs)
             implements ReplicaEffect {}
 
-    /// Flush the log, covering at least what is appended now. Asked for again when a flush has
-    /// ended and did not cover everything.
+    /// Flushes at least everything that is appended now. Emitted again if a completed flush did not
+    /// cover the whole log.
     record RequestFlush() implements ReplicaEffect {}
 
-    /// Answer a produce.
+    /// Completes a produce request.
     record CompleteProduce(ProduceTicket ticket, ProduceOutcome outcome) implements ReplicaEffect {}
 
-    /// Answer a parked fetch: read now, or the refusal.
+    /// Completes a delayed fetch, with either a read or an error.
     record CompleteFetch(FetchTicket ticket, FetchDecision decision) implements ReplicaEffect {}
 
-    /// Send a message to another replica, once the log holds what the turn appended. Of several
-    /// [ReplicaMessage.Ack]s of one session in one turn the last is enough.
+    /// Sends a message to another replica, once this turn's appends are in the log. If a turn has
+    /// several [ReplicaMessage.Ack]s for one session, only the last must be sent.
     record Send(int toNode, ReplicationLane lane, ReplicaMessage message)
             implements ReplicaEffect {}
 
-    /// Push to a follower from an offset on, in place of any earlier feed of that follower. The
-    /// first push goes out at once, empty if there is nothing yet; the later ones as the log grows.
-    /// Each begins where the one before ended, and carries the high watermark and log start of the
-    /// moment.
+    /// Starts pushing batches to a follower from an offset, replacing any earlier push stream to
+    /// it. The first push is sent immediately, even if it is empty, and later ones as the log
+    /// grows. Each push starts where the previous one ended and carries the current high watermark
+    /// and log start offset.
     record StartPush(
             int follower, ReplicationSessionId session, ReplicationLane lane, long fromOffset)
             implements ReplicaEffect {}
 
-    /// The follower of a feed holds everything below this offset: its window moves.
+    /// Advances a follower's flow-control window, because it has acknowledged all records below
+    /// `ackedEnd`.
     record AdvancePushWindow(int follower, long ackedEnd) implements ReplicaEffect {}
 
-    /// Push something to a follower that is fed, and nothing if need be: it makes the follower
-    /// acknowledge, and tells it the high watermark.
+    /// Sends a push, empty if necessary, on a follower's push stream. This delivers the high
+    /// watermark and prompts an acknowledgement.
     record ForcePush(int follower) implements ReplicaEffect {}
 
-    /// Push no more to a follower.
+    /// Stops pushing to a follower.
     record StopPush(int follower) implements ReplicaEffect {}
 
-    /// Write a leader's batches at the end of the log, with the offsets and epochs they carry, and
-    /// give the bytes back. Then `Appended` or `AppendRejected` is due, before any other event.
+    /// Appends batches from the leader with their existing offsets and epochs, and releases the
+    /// buffer. The caller must then deliver `Appended` or `AppendRejected` before any other event.
     ///
-    /// @param baseOffset the log end, where they begin
+    /// @param baseOffset the current log end offset, at which the batches start
     record AppendReplicated(PushedBatches batches, long baseOffset) implements ReplicaEffect {}
 
-    /// Give the bytes of a push back: it is not wanted.
+    /// Releases the buffer of a push that is not appended.
     record ReleasePushed(PushedBatches batches) implements ReplicaEffect {}
 
-    /// Cut the log. May be done off the turn; `Truncated` is due when it is durable, and the
-    /// replica asks for no other change of the log before.
+    /// Truncates the log, possibly on another thread. The caller must deliver `Truncated` once the
+    /// truncation is durable; the replica requests no other change to the log until then.
     ///
-    /// @param offset exclusive end wanted; at or above the log start
+    /// @param offset the requested log end offset, exclusive; at least the log start offset
     record TruncateTo(long offset) implements ReplicaEffect {}
 
-    /// Empty the log and begin it anew. May be done off the turn; `ResetDone` is due when it is
-    /// durable, and the replica asks for no other change of the log before.
+    /// Empties the log and restarts it at the leader's log start offset, possibly on another
+    /// thread. The caller must deliver `ResetDone` once the reset is durable; the replica requests
+    /// no other change to the log until then.
     record ResetTo(ReplicaMessage.Reset reset) implements ReplicaEffect {}
 
-    /// Tell an operator that this replica gave up records that it knew to be committed: without an
-    /// ordered unclean election that must not be. After one it is so.
+    /// Reports to operators that this replica truncated records that it knew to be committed. This
+    /// is expected after a requested unclean election and must not happen otherwise.
     ///
-    /// @param highWatermark up to where it knew them
-    /// @param logEnd from where they are gone
+    /// @param highWatermark the end of the lost committed records, exclusive
+    /// @param logEnd the start of the lost records, inclusive
     record ReportCommittedTruncation(long highWatermark, long logEnd) implements ReplicaEffect {}
 
-    /// Tell the controller, and an operator, that the leader lacks records that this replica knows
-    /// to be committed, and that no unclean election explains it. It keeps them. Repeated while it
-    /// is so.
+    /// Reports to the controller and to operators that the leader lacks committed records although
+    /// there was no unclean election. This replica keeps the records. Emitted repeatedly while the
+    /// condition lasts.
     ///
-    /// @param leaderEnd from where the leader lacks them
-    /// @param highWatermark up to where this replica knows them
+    /// @param leaderEnd the offset from which the leader lacks the records
+    /// @param highWatermark this replica's high watermark
     record ReportIncompleteLeader(int leaderId, int leaderEpoch, long leaderEnd, long highWatermark)
             implements ReplicaEffect {}
 
-    /// Drop what lies below an offset: the leader keeps it no more. Needs no answer.
+    /// Deletes the records below an offset, which the leader no longer retains. No completion event
+    /// is required.
     record AdvanceLogStart(long offset) implements ReplicaEffect {}
 
-    /// Propose an ISR to the controller. `IsrResponse` is due, at the latest as `Unknown`.
+    /// Proposes an ISR to the controller. The caller must deliver `IsrResponse`, with the outcome
+    /// `Unknown` if there is no response.
     ///
-    /// @param proposalNumber names the proposal in its answer; a retry repeats all of it
-    /// @param partitionEpoch the one that the change is based on
-    /// @param isr in the order of the replicas
+    /// @param proposalNumber identifies the proposal in the response; a retry has the same number
+    ///   and contents
+    /// @param partitionEpoch the partition epoch on which the change is based
+    /// @param isr the members, in replica assignment order
     record ProposeIsr(long proposalNumber, int leaderEpoch, int partitionEpoch, List<IsrMember> isr)
             implements ReplicaEffect {
 
@@ -103,10 +109,10 @@ public sealed interface ReplicaEffect {
         }
     }
 
-    /// Tell the controller that every member covered holds the log on stable storage, as it was
-    /// when durability changed to `fsync`. Repeated until an image shows it.
+    /// Reports to the controller that the listed members have flushed the records that existed when
+    /// durability changed to `fsync`. Emitted repeatedly until the metadata reflects it.
     ///
-    /// @param covered nodes whose durable ends were counted
+    /// @param covered the nodes whose durable end offsets were checked
     record ConfirmFsync(int leaderEpoch, int partitionEpoch, SortedSet<Integer> covered)
             implements ReplicaEffect {}
 }

@@ -4,22 +4,24 @@ package dev.weir.replica.core;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// Something a replica must react to.
+/// An input to the replica state machine, such as a client request, a metadata change, a completed
+/// disk operation or a message from another replica.
 public sealed interface ReplicaEvent {
 
-    /// What the replica's dealings with others bring.
+    /// An event that concerns communication with other replicas or the controller.
     sealed interface ReplicationEvent extends ReplicaEvent {}
 
-    /// The metadata changed. Images arrive in order.
+    /// The partition's metadata changed. Images arrive in order.
     record ImageChanged(PartitionAssignment assignment, PartitionConfig config)
             implements ReplicaEvent {}
 
-    /// A valid batch wants to be appended.
+    /// A request to append a validated batch.
     ///
-    /// @param leaderEpoch when present, any other epoch of this leader is a refusal
-    /// @param deadlineMs monotonic, as `nowMs`
-    /// @param wallMs wall time of receipt, milliseconds since the Unix epoch
-    /// @param baseOffset when present, the only end of the log at which the batch is taken
+    /// @param leaderEpoch if present, the request is rejected unless the leader has exactly this
+    ///   epoch
+    /// @param deadlineMs the deadline, on the same monotonic clock as `nowMs`
+    /// @param wallMs the wall-clock time of receipt, in milliseconds since the Unix epoch
+    /// @param baseOffset if present, the batch is accepted only if this is the log end offset
     record Produce(
             ProduceTicket ticket,
             BatchSummary batch,
@@ -30,71 +32,73 @@ public sealed interface ReplicaEvent {
             OptionalLong baseOffset)
             implements ReplicaEvent {}
 
-    /// Every [ReplicaEffect.Append], or the [ReplicaEffect.AppendReplicated], asked for so far is
-    /// in the log. Nothing but `Produce` may come between an `Append` and this or `AppendRejected`,
-    /// and nothing at all between an `AppendReplicated` and this or `AppendRejected`.
+    /// Every [ReplicaEffect.Append] requested so far, or the [ReplicaEffect.AppendReplicated], is
+    /// in the log. Only `Produce` events may come between an `Append` and this event or
+    /// `AppendRejected`. No event may come between an `AppendReplicated` and this event or
+    /// `AppendRejected`.
     ///
-    /// @param endOffset the log end now, exclusive
+    /// @param endOffset the new log end offset, exclusive
     record Appended(long endOffset) implements ReplicaEvent {}
 
-    /// None of the appends asked for and not yet confirmed is in the log: no space, or, of an
-    /// `AppendReplicated`, bytes that are no valid batches.
+    /// None of the outstanding appends is in the log, because of a lack of space or, for an
+    /// `AppendReplicated`, because the batches are invalid.
     ///
-    /// @param outcome for who sent something
+    /// @param outcome the error for the affected produce requests
     record AppendRejected(ProduceOutcome outcome) implements ReplicaEvent {
 
-        /// Of a full disk.
+        /// Creates the event for a full disk.
         public AppendRejected(String reason) {
             this(new ProduceOutcome.LogDirFull(reason));
         }
     }
 
-    /// A flush proved this much.
+    /// A flush completed.
     ///
-    /// @param durableEndOffset exclusive
+    /// @param durableEndOffset the end of the flushed records, exclusive
     record FlushDone(long durableEndOffset) implements ReplicaEvent {}
 
-    /// A flush proved nothing, but a later one may: no space for what lies beside the batches.
+    /// A flush failed for lack of space for the log's metadata. A later flush may succeed.
     ///
-    /// @param outcome for who sends something meanwhile
+    /// @param outcome the error for produce requests until then
     record FlushRejected(ProduceOutcome outcome) implements ReplicaEvent {
 
-        /// Of a full disk.
+        /// Creates the event for a full disk.
         public FlushRejected(String reason) {
             this(new ProduceOutcome.LogDirFull(reason));
         }
     }
 
-    /// A reader waits for something at or above an offset to be committed.
+    /// A fetch must be delayed until a record at or above `offset` is committed.
     ///
-    /// @param leaderEpoch highest leader epoch the reader has seen
-    /// @param allowFollower the reader takes what a follower has to give
+    /// @param leaderEpoch the highest leader epoch that the client has seen
+    /// @param allowFollower whether a follower may serve the fetch
     record ParkFetch(
             FetchTicket ticket, long offset, OptionalInt leaderEpoch, boolean allowFollower)
             implements ReplicaEvent {}
 
-    /// A reader has gone. Does nothing if it was answered.
+    /// A delayed fetch was cancelled. Has no effect if the fetch has already completed.
     record UnparkFetch(FetchTicket ticket) implements ReplicaEvent {}
 
-    /// Time passed. Every 50 ms or so while [ReplicaStateSnapshot#wantsTicks] says that anything
-    /// waits for it.
+    /// A timer tick, delivered about every 50 ms while [ReplicaStateSnapshot#wantsTicks] is `true`.
     record Tick() implements ReplicaEvent {}
 
-    /// The log or its directory failed, or an invariant broke.
+    /// The log or its directory failed, or an invariant was violated.
     ///
     /// @param readable see [ReplicaRole.Offline]
     record Failed(String reason, boolean readable) implements ReplicaEvent {}
 
-    /// No new work is taken from now on; what waits may still be answered.
+    /// Shutdown has started. New produce requests are rejected, but pending ones may still
+    /// complete.
     record Drain() implements ReplicaEvent {}
 
-    /// What still waits is answered with `Closed`.
+    /// The replica is closing. All pending requests complete with `Closed`.
     record Close() implements ReplicaEvent {}
 
-    /// A message of another replica has arrived. The replica owns the bytes of a push from here on.
+    /// A message arrived from another replica. If it is a push, the replica takes ownership of its
+    /// buffer.
     record Received(int fromNode, ReplicaMessage message) implements ReplicationEvent {}
 
-    /// The stream that carried a lane to or from a node broke: what was on its way may be lost.
+    /// The stream of a lane to or from a node failed. Messages in flight may be lost.
     record LinkBroken(int node, ReplicationLane lane) implements ReplicationEvent {}
 
     /// The follower is still receiving one large message on a lane that it shares with `node`, and
@@ -102,20 +106,21 @@ public sealed interface ReplicaEvent {
     /// 400 ms while bytes keep arriving.
     record SlowTransfer(int node, ReplicationLane lane) implements ReplicationEvent {}
 
-    /// A feed cannot go on, because the log no longer holds what comes next or cannot be read.
+    /// A push stream cannot continue, because the log no longer contains the next offset or cannot
+    /// be read.
     record PushFailed(int follower, ReplicationSessionId session) implements ReplicationEvent {}
 
-    /// A [ReplicaEffect.TruncateTo] is done, and durable.
+    /// A [ReplicaEffect.TruncateTo] has completed and is durable.
     ///
-    /// @param logEnd the log end now, exclusive; at most the offset asked for
+    /// @param logEnd the new log end offset, exclusive; at most the requested offset
     record Truncated(long logEnd) implements ReplicaEvent {}
 
-    /// A [ReplicaEffect.ResetTo] is done, and durable.
+    /// A [ReplicaEffect.ResetTo] has completed and is durable.
     ///
-    /// @param logStart start and end of the log now
+    /// @param logStart the new start and end offset of the empty log
     record ResetDone(long logStart) implements ReplicaEvent {}
 
-    /// The controller answered a [ReplicaEffect.ProposeIsr], or it is given up as unknown. May come
-    /// late, twice, or never.
+    /// The controller responded to a [ReplicaEffect.ProposeIsr], or the request was abandoned with
+    /// an unknown outcome. This event may arrive late, twice or never.
     record IsrResponse(long proposalNumber, AlterIsrOutcome outcome) implements ReplicationEvent {}
 }

@@ -3,9 +3,9 @@ package dev.weir.replica.core;
 
 import java.util.UUID;
 
-/// Which replica this is.
+/// Identifies the local replica of a partition by node, process and data directory.
 ///
-/// @param nodeId this node
-/// @param incarnation of this process; new at every start
-/// @param directoryId of the directory that holds its log
+/// @param nodeId this node's id
+/// @param incarnation the id of this process, which is new after every start
+/// @param directoryId the id of the data directory that holds the log
 public record ReplicaIdentity(int nodeId, UUID incarnation, UUID directoryId) {}

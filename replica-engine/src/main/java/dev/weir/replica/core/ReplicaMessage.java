@@ -4,35 +4,37 @@ package dev.weir.replica.core;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// What replicas of one partition tell each other. Every message names its session; lost, late,
-/// repeated and reordered ones are harmless.
+/// A message of the replication protocol between a partition's leader and a follower. Unlike in
+/// Kafka, the leader pushes batches and the follower acknowledges them.
 ///
-/// A session is opened by the follower. The leader's first answer is [Diverged], [Reset],
-/// [Rejected] or the first [Push]; from then on only pushes and acks pass. A session ends with the
-/// leader's epoch, with a higher one of the same follower, with another incarnation of it, and with
-/// a push that does not begin at the follower's end.
+/// Every message carries a session id, so lost, late, duplicate and reordered messages are
+/// harmless. The follower opens a session. The leader's first response is [Diverged], [Reset],
+/// [Rejected] or the first [Push]; after that, only pushes and acknowledgements are exchanged. A
+/// session ends when the leader epoch ends, when the follower opens a newer session or restarts, or
+/// when a push does not start at the follower's log end offset.
 public sealed interface ReplicaMessage {
 
-    /// The session it belongs to.
+    /// Returns the session that this message belongs to.
     ReplicationSessionId session();
 
-    /// The leader's epoch in which the session was opened.
+    /// Returns the leader epoch in which the session was opened.
     int leaderEpoch();
 
-    /// From a follower to the leader.
+    /// A message from a follower to the leader.
     sealed interface ToLeader extends ReplicaMessage {}
 
-    /// From a leader to a follower.
+    /// A message from the leader to a follower.
     sealed interface ToFollower extends ReplicaMessage {}
 
-    /// Opens a session.
+    /// A follower's request to open a session.
     ///
-    /// @param directoryId of the directory that holds the follower's log
-    /// @param lane on which the follower wants it
-    /// @param fetchOffset the follower's log end, exclusive
-    /// @param lastEpoch epoch of its last batch; -1 if its log is empty
-    /// @param highWatermark the follower's: a leader that lacks what is below it can say so
-    /// @param isDiskFull whether the follower's last append was refused for lack of disk space
+    /// @param directoryId the id of the data directory that holds the follower's log
+    /// @param lane the lane to use for the session
+    /// @param fetchOffset the follower's log end offset, exclusive
+    /// @param lastEpoch the leader epoch of the follower's last batch, or -1 if its log is empty
+    /// @param highWatermark the follower's high watermark, from which the leader can detect that it
+    ///   lacks committed records
+    /// @param isDiskFull whether the follower's last append was rejected for lack of disk space
     record OpenSession(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -44,7 +46,7 @@ public sealed interface ReplicaMessage {
             boolean isDiskFull)
             implements ToLeader {
 
-        /// Opens a session for a follower whose disk has space.
+        /// Creates the request of a follower whose disk is not full.
         public OpenSession(
                 ReplicationSessionId session,
                 int leaderEpoch,
@@ -65,12 +67,15 @@ public sealed interface ReplicaMessage {
         }
     }
 
-    /// How far the follower's log reaches. Never sent before the session's first push was accepted.
+    /// Acknowledges the follower's end offsets. Never sent before the follower has accepted the
+    /// session's first push.
     ///
-    /// @param appendedEnd exclusive end of the log
-    /// @param durableEnd exclusive end of what is on stable storage
-    /// @param highWatermark the follower's, so that its leader knows what it has heard
-    /// @param hasWaitingReaders readers wait at the follower for a higher one
+    /// @param appendedEnd the log end offset, exclusive
+    /// @param durableEnd the end of the records on stable storage, exclusive
+    /// @param highWatermark the follower's high watermark, from which the leader can tell whether
+    ///   to send a newer one
+    /// @param hasWaitingReaders whether fetches on the follower are waiting for a higher high
+    ///   watermark
     record Ack(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -80,20 +85,23 @@ public sealed interface ReplicaMessage {
             boolean hasWaitingReaders)
             implements ToLeader {}
 
-    /// First message only: the follower cuts its log to the smaller of `endOffset` and its own end
-    /// of `epoch`, and opens anew.
+    /// Instructs the follower to truncate its log to the smaller of `endOffset` and its own end
+    /// offset of `epoch`, and then open a new session. Valid only as the first response in a
+    /// session.
     ///
-    /// @param epoch the largest one that the leader holds and that is not above the follower's
-    ///   last; -1 if the two have nothing in common
-    /// @param endOffset exclusive end of that epoch at the leader; its log start if there is none
+    /// @param epoch the largest epoch in the leader's log that does not exceed the follower's last
+    ///   epoch, or -1 if there is none
+    /// @param endOffset the end offset of that epoch on the leader, exclusive, or the leader's log
+    ///   start offset if there is none
     record Diverged(ReplicationSessionId session, int leaderEpoch, int epoch, long endOffset)
             implements ToFollower {}
 
-    /// First message only: the follower forgets everything and begins at `logStart`, with this
-    /// history, durable before it reports any end; then it opens anew.
+    /// Instructs the follower to discard its log, restart it at `logStart` with the given state,
+    /// and then open a new session. The reset must be durable before the follower reports any
+    /// offset. Valid only as the first response in a session.
     ///
-    /// @param epochHistory encoded epochs below `logStart`
-    /// @param producerStates encoded producers as they were at `logStart`
+    /// @param epochHistory the encoded leader epochs below `logStart`
+    /// @param producerStates the encoded producer state as of `logStart`
     record Reset(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -102,11 +110,11 @@ public sealed interface ReplicaMessage {
             ByteBuffer producerStates)
             implements ToFollower {}
 
-    /// Batches that begin at the follower's end, or none.
+    /// Carries zero or more batches that start at the follower's log end offset.
     ///
-    /// @param baseOffset the follower's end as the leader knows it
-    /// @param highWatermark the leader's; only rises
-    /// @param logStart the leader's; only rises
+    /// @param baseOffset the follower's log end offset as the leader expects it
+    /// @param highWatermark the leader's high watermark; never decreases
+    /// @param logStart the leader's log start offset; never decreases
     record Push(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -116,7 +124,8 @@ public sealed interface ReplicaMessage {
             long logStart)
             implements ToFollower {}
 
-    /// There is no such session here: not the leader, another epoch, an unknown incarnation. The
-    /// follower opens again after a pause or with a newer image.
+    /// Rejects or ends a session, for example because the sender is not the leader, has a different
+    /// epoch or does not know the follower's incarnation. The follower opens a new session after a
+    /// backoff or a metadata change.
     record Rejected(ReplicationSessionId session, int leaderEpoch) implements ToFollower {}
 }

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// What becomes of messages that nobody takes.
+/// Static helpers that discard or reject the replication messages that a replica cannot process.
 final class ReplicaMessageRejector {
 
     private ReplicaMessageRejector() {}
 
-    /// Gives back what a message holds.
+    /// Discards a message and releases its batches, if it has any.
     static void drop(ReplicaMessage message, ReplicaContext context) {
         if (message instanceof ReplicaMessage.Push push) {
             context.emit(new ReplicaEffect.ReleasePushed(push.batches()));
         }
     }
 
-    /// Tells a follower that there is no such session here.
+    /// Responds with `Rejected` if the message is a request to open a session.
     static void reject(int node, ReplicaMessage message, ReplicaContext context) {
         if (message instanceof ReplicaMessage.OpenSession open) {
             reject(node, open.lane(), open.session(), context);

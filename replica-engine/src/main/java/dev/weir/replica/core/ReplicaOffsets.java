@@ -1,23 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// How far one replica's log reaches, as its own acknowledgements say.
+/// The log end offset and the flushed offset of one replica, as acknowledged by that replica.
+/// `durableOffset <= appendedOffset` always holds.
 ///
-/// **Invariant:** `durableOffset <= appendedOffset`.
-///
-/// @param nodeId the replica's node
-/// @param appendedOffset exclusive end of its log
-/// @param durableOffset exclusive end of what is on its stable storage
+/// @param appendedOffset the log end offset, exclusive
+/// @param durableOffset the end of the records on stable storage, exclusive
 public record ReplicaOffsets(int nodeId, long appendedOffset, long durableOffset) {
 
     public ReplicaOffsets {
         if (durableOffset < 0 || appendedOffset < durableOffset) {
             throw new IllegalStateException(
-                    "replica " + nodeId + " durable " + durableOffset + " of " + appendedOffset);
+                    "replica "
+                            + nodeId
+                            + " has an invalid durable end offset "
+                            + durableOffset
+                            + " for log end offset "
+                            + appendedOffset);
         }
     }
 
-    /// The end that counts for a topic's durability.
+    /// Returns the end offset at a durability level: the durable offset for `FSYNC`, otherwise the
+    /// log end offset.
     long endOffset(Durability durability) {
         return durability == Durability.FSYNC ? durableOffset : appendedOffset;
     }

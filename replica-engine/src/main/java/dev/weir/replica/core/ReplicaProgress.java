@@ -3,16 +3,19 @@ package dev.weir.replica.core;
 
 import java.util.OptionalLong;
 
-/// How far one replica is, as its leader knows it.
+/// The replication progress of one replica as seen by the leader, for diagnostics.
 ///
-/// @param isInMaximalIsr the high watermark waits for it: it is in sync, or may be by now
-/// @param hasSession records are pushed to it, or will be at once; always, of the leader itself
-/// @param appendedOffset exclusive end of its log; empty until it has said so in its session
-/// @param durableOffset exclusive end of what is on its stable storage; empty likewise
-/// @param lagMs how long ago it held everything that the leader held, in milliseconds; 0 if it does
-///   now
-/// @param leaderMissingOffset from where the leader lacks records that this replica knows to be
-///   committed, and keeps instead of following; empty: it lacks none
+/// @param isInMaximalIsr whether the high watermark waits for the replica, because it is in the ISR
+///   or in a pending ISR proposal
+/// @param hasSession whether the leader is pushing to the replica or is about to; always `true` for
+///   the leader
+/// @param appendedOffset the log end offset, exclusive; empty until the replica reports it in its
+///   current session
+/// @param durableOffset the end of the records on stable storage, exclusive; empty in the same case
+/// @param lagMs the time since the replica was last caught up, or 0 if it is caught up now
+/// @param leaderMissingOffset the offset from which the leader lacks committed records that this
+///   replica has, in which case the replica keeps them and does not replicate; empty if there are
+///   none
 public record ReplicaProgress(
         int nodeId,
         boolean isInMaximalIsr,
@@ -22,7 +25,7 @@ public record ReplicaProgress(
         long lagMs,
         OptionalLong leaderMissingOffset) {
 
-    /// Of a replica that has nothing that its leader lacks.
+    /// Creates the progress of a replica that is not ahead of its leader.
     public ReplicaProgress(
             int nodeId,
             boolean isInMaximalIsr,
@@ -40,7 +43,8 @@ public record ReplicaProgress(
                 OptionalLong.empty());
     }
 
-    /// The end that counts for a topic's durability.
+    /// Returns the end offset at a durability level: the durable offset for `FSYNC`, otherwise the
+    /// log end offset.
     public OptionalLong end(Durability durability) {
         return durability == Durability.FSYNC ? durableOffset : appendedOffset;
     }

@@ -3,15 +3,17 @@ package dev.weir.replica.core;
 
 import java.util.List;
 
-/// What a replica knows of its partition at one moment, for whoever asks why it is as it is.
-/// Immutable.
+/// An immutable diagnostic snapshot of a replica: its role, its offsets and, on the leader, the
+/// progress of all replicas.
 ///
-/// @param logStartOffset inclusive
-/// @param highWatermark exclusive end of what may be read
-/// @param logEndOffset exclusive
-/// @param durability what it goes by, which may be older than the newest image's
-/// @param isDiskFull the last append or flush found no room on the disk
-/// @param replicas all of them, this one first; empty unless it leads
+/// @param logStartOffset the first readable offset, inclusive
+/// @param highWatermark the end of the readable records, exclusive
+/// @param logEndOffset the end of the log, exclusive
+/// @param durability the level that the replica currently applies, which may lag the latest
+///   metadata
+/// @param isDiskFull whether the last append or flush failed for lack of space
+/// @param replicas the progress of all replicas, this one first; empty unless this replica is the
+///   leader
 public record ReplicaReport(
         ReplicaRole role,
         long logStartOffset,

@@ -1,39 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// What this node is for one partition. Immutable: a transition makes a new value.
+/// This node's role for one partition: leader, follower or offline. Immutable; each transition
+/// creates a new value.
 ///
 /// ```
-///             image names another leader, or none
+///             metadata names another leader, or none
 ///   Leader ───────────────────────────────────────▶ Follower
 ///     ▲                                                │
 ///     └────────────────────────────────────────────────┘
-///             image names this node
-///   any ──▶ Offline   (log failed or an invariant broke; only a restart leaves it)
+///             metadata names this node
+///   any ──▶ Offline   (log failure or invariant violation; left only by a restart)
 /// ```
 public sealed interface ReplicaRole {
 
-    /// Node that leads as far as this replica knows, or [PartitionAssignment#NO_LEADER].
+    /// Returns the leader's node id as known to this replica, or [PartitionAssignment#NO_LEADER].
     int leaderId();
 
-    /// Newest leader epoch this replica has heard of. Never decreases.
+    /// Returns the newest leader epoch known to this replica. Never decreases.
     int leaderEpoch();
 
-    /// This node leads.
+    /// This node is the leader.
     ///
-    /// @param epochStartOffset log end offset at the moment it became leader
+    /// @param epochStartOffset the log end offset at the time it became the leader
     record Leader(int leaderId, int leaderEpoch, long epochStartOffset) implements ReplicaRole {}
 
-    /// Another node leads, or none does.
+    /// Another node is the leader, or there is no leader.
     record Follower(int leaderId, int leaderEpoch) implements ReplicaRole {}
 
-    /// The replica takes nothing and acknowledges nothing.
+    /// The replica has failed, and neither accepts nor acknowledges writes.
     ///
-    /// @param reason for people; not parsed by anyone
-    /// @param readable what was committed may still be read where the disk lets it be: true after
-    ///   an I/O error, false after a broken invariant
-    /// @param isHighWatermarkCurrent it led, ready for readers, when it went offline, and nobody
-    ///   has led since: it knows where the committed records end, and what is out of range
+    /// @param reason a human-readable cause; never parsed
+    /// @param readable whether committed records may still be read if the disk allows it: `true`
+    ///   after an I/O error, `false` after an invariant violation
+    /// @param isHighWatermarkCurrent whether the replica was the leader with an up-to-date high
+    ///   watermark when it went offline and there has been no leader since, so that it can still
+    ///   tell which offsets are committed or out of range
     record Offline(
             int leaderId,
             int leaderEpoch,
@@ -42,7 +44,7 @@ public sealed interface ReplicaRole {
             boolean isHighWatermarkCurrent)
             implements ReplicaRole {
 
-        /// Another leader epoch begins.
+        /// Returns this role updated for a new leader epoch.
         Offline withLeader(int newLeaderId, int newEpoch) {
             var isNext = leaderId != PartitionAssignment.NO_LEADER && newEpoch == leaderEpoch + 1;
             var hadNoLeader = isNext && newLeaderId == PartitionAssignment.NO_LEADER;

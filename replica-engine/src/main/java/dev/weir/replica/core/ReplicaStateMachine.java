@@ -6,27 +6,27 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.TreeMap;
 
-/// One replica of one partition: every decision about appending, replicating, committing and
-/// answering.
+/// The deterministic state machine of one partition replica. It makes all decisions about
+/// appending, replicating and committing records and completing requests, but performs no I/O.
 ///
-/// `step` takes one event and says what is to be done; it does nothing itself. The way of a batch:
-/// `Produce` → `Append` → (written) `Appended` → `RequestFlush` → (flushed) `FlushDone`, and on
-/// every follower `Received(Push)` → `AppendReplicated` → `Appended` → `RequestFlush` → `FlushDone`
-/// → `Send(Ack)` → back at the leader `Received(Ack)` → the high watermark passes it →
-/// `CompleteProduce`. With durability `fsync` nothing but `FlushDone` moves the ends that the high
-/// watermark counts.
+/// [#step] takes one event and returns the effects for the caller to execute. A batch goes through
+/// `Produce` → `Append` → (written) `Appended` → `RequestFlush` → (flushed) `FlushDone` on the
+/// leader, and `Received(Push)` → `AppendReplicated` → `Appended` → `RequestFlush` → `FlushDone` →
+/// `Send(Ack)` on every follower. On the leader, `Received(Ack)` then advances the high watermark,
+/// which leads to `CompleteProduce`. With durability `fsync`, only `FlushDone` advances the offsets
+/// that determine the high watermark.
 ///
-/// Who decides what: [ProduceProcessor] about batches, [LeaderState] and [FollowerState] about the
-/// other replicas, this class about leadership, readers, failure and end.
+/// [ProduceProcessor] handles produce requests, and [LeaderState] and [FollowerState] handle
+/// replication. This class handles leadership changes, delayed fetches, failures and shutdown.
 ///
-/// **Threading:** none; one owner at a time. Same events, same effects.
+/// `highWatermark <= appendedEnd <= assignedEnd` and `durableEnd <= appendedEnd` always hold, and
+/// none of these offsets decreases unless an append is rejected or the log is truncated. A
+/// violation throws `IllegalStateException`, after which the caller delivers `Failed`.
 ///
-/// **Invariant:** `highWatermark <= appendedEnd <= assignedEnd`, `durableEnd <= appendedEnd`; none
-/// of them falls, but where an append was refused or the log was cut. A broken invariant throws
-/// `IllegalStateException`: the shell then feeds `Failed`.
+/// Not thread-safe: one thread uses it at a time. The same events always produce the same effects.
 public final class ReplicaStateMachine {
 
-    /// How often what topics of durability `replicated` appended is flushed.
+    /// The flush interval for topics with durability `replicated`.
     private static final long FLUSH_MS = 250;
 
     private final ReplicaContext context;
@@ -38,24 +38,25 @@ public final class ReplicaStateMachine {
     private ReplicaRole role = new ReplicaRole.Follower(PartitionAssignment.NO_LEADER, -1);
     private EpochState epochState;
 
-    /// What followers asked that have heard of a newer epoch than this replica, the last of each.
+    /// The last session request of each follower that is in a newer leader epoch than this replica.
     private final TreeMap<Integer, ReplicaMessage.OpenSession> earlyOpens = new TreeMap<>();
 
-    /// The newest image that came while the log was being cut.
+    /// The newest metadata change that arrived during a truncation.
     private ReplicaEvent.@Nullable ImageChanged deferredImage;
 
-    /// Why the last flush found no room: nothing more is taken until one succeeds.
+    /// The error of the last flush if it failed for lack of space. Produce requests are rejected
+    /// with it until a flush succeeds.
     private @Nullable ProduceOutcome flushRejection;
 
-    /// The last append found no room. The next one is tried all the same.
+    /// Whether the last append was rejected. The next append is still attempted.
     private boolean appendRejected;
 
     private long flushAtMs = Long.MIN_VALUE;
     private boolean draining;
     private boolean closed;
 
-    /// @param log as recovery left it
-    /// @param query what the log knows, all appended batches included
+    /// @param log the state of the log after recovery
+    /// @param query a live view of the log, including all appended batches
     public ReplicaStateMachine(
             ReplicaIdentity identity, RecoveredLogState log, LogQuery query, ReplicaLimits limits) {
         this.context = new ReplicaContext(identity, log, query, limits);
@@ -66,11 +67,11 @@ public final class ReplicaStateMachine {
         this.epochState = new InactiveState(context, false);
     }
 
-    /// Takes one event.
+    /// Processes one event.
     ///
-    /// @param nowMs monotonic time, in milliseconds
-    /// @return what is to be done, in order
-    /// @throws IllegalStateException if an invariant does not hold
+    /// @param nowMs the monotonic time, in milliseconds
+    /// @return the effects to execute, in order
+    /// @throws IllegalStateException if an invariant is violated
     public List<ReplicaEffect> step(ReplicaEvent event, long nowMs) {
         var unfinished = context.begin(nowMs);
         var highWatermark = context.highWatermark().offset();
@@ -97,7 +98,7 @@ public final class ReplicaStateMachine {
         return context.finish();
     }
 
-    /// The state for everyone else.
+    /// Returns an immutable snapshot of the state, for use by other threads.
     public ReplicaStateSnapshot view() {
         return new ReplicaStateSnapshot(
                 context.nodeId(),
@@ -115,9 +116,9 @@ public final class ReplicaStateMachine {
                 closed);
     }
 
-    /// What it knows now, for whoever asks why the partition is as it is.
+    /// Returns a diagnostic report of the current state.
     ///
-    /// @param nowMs as in [#step]
+    /// @param nowMs the monotonic time, as in [#step]
     public ReplicaReport report(long nowMs) {
         return new ReplicaReport(
                 role,
@@ -134,8 +135,9 @@ public final class ReplicaStateMachine {
                 committed.deletion(), context.log().epochs(), ends.appended());
     }
 
-    /// Exclusive end of what may be removed from the log's start: it is committed, and on the
-    /// stable storage of every replica that is or may be in sync. 0 unless this one leads.
+    /// Returns the offset, exclusive, up to which records may be deleted from the start of the log:
+    /// they are committed and flushed on every replica that is or may be in the ISR. Returns 0
+    /// unless this replica is the leader.
     public long removableEnd() {
         return epochState instanceof LeaderState leader
                 ? Math.min(context.highWatermark().offset(), leader.minDurableOffset())
@@ -146,7 +148,7 @@ public final class ReplicaStateMachine {
         return epochState instanceof FollowerState follower && follower.isInSync();
     }
 
-    /// Whether nothing waits for an answer.
+    /// Returns whether no produce request is pending.
     public boolean isDrained() {
         return produceProcessor.isEmpty();
     }
@@ -157,7 +159,8 @@ public final class ReplicaStateMachine {
                 || (needsFlush() && !isOffline());
     }
 
-    /// Also one for space: what could not be made durable need not be batches.
+    /// A rejected flush is retried even if all batches are durable, because it may have failed to
+    /// write the log's metadata.
     private boolean needsFlush() {
         return flushRejection != null || !ends.isFlushed();
     }
@@ -169,7 +172,7 @@ public final class ReplicaStateMachine {
     // ---- leadership
 
     private void onImage(ReplicaEvent.ImageChanged image) {
-        checkNoAppendInFlight("an image");
+        checkNoAppendInFlight("a metadata change");
         if (epochState.isTruncating()) {
             deferredImage = image;
             return;
@@ -188,8 +191,9 @@ public final class ReplicaStateMachine {
             epochState.onImage(configBefore, advanced);
         }
         if (role instanceof ReplicaRole.Leader && committed.elr().isEmpty()) {
-            // Deleted records had been committed, even if this replica never heard so. A replica
-            // that leads while another eligible one may hold more can have other records there.
+            // Deleted records were committed, even if this replica's high watermark never reached
+            // them. This does not apply while the ELR is non-empty: an ELR member may have more of
+            // the log, and this leader may have different records at those offsets.
             context.highWatermark().raiseTo(deletedEnd());
         }
         if (!isOffline()) {
@@ -226,7 +230,9 @@ public final class ReplicaStateMachine {
         if (role instanceof ReplicaRole.Leader) {
             var latestEpoch = context.log().latestEpoch();
             LogEndOffsets.check(
-                    latestEpoch <= role.leaderEpoch(), "log is of a later epoch", latestEpoch);
+                    latestEpoch <= role.leaderEpoch(),
+                    "the log has a later leader epoch than this new leader",
+                    latestEpoch);
             var leader = new LeaderState(context);
             leader.onImage(context.config(), false);
             return leader;
@@ -243,14 +249,14 @@ public final class ReplicaStateMachine {
         return new NotLeaderHint(role.leaderId(), role.leaderEpoch());
     }
 
-    // ---- the other replicas
+    // ---- replication
 
     private void onReplication(ReplicaEvent.ReplicationEvent event) {
-        checkNoAppendInFlight("a message");
+        checkNoAppendInFlight("a replication event");
         if (event instanceof ReplicaEvent.Received(int fromNode, ReplicaMessage message)
                 && message instanceof ReplicaMessage.OpenSession open
                 && open.leaderEpoch() > role.leaderEpoch()) {
-            // Its image came before ours. It is answered when ours has come.
+            // The follower received the new metadata first. Respond once it has arrived here too.
             if (committed.replica(fromNode).isPresent()) {
                 earlyOpens.put(fromNode, open);
             }
@@ -284,7 +290,7 @@ public final class ReplicaStateMachine {
     }
 
     private void onLogTruncated() {
-        // What had no room is gone, and the cut itself found some.
+        // The data that did not fit is gone, and the truncation itself was able to write.
         flushRejection = null;
         epochState.onTruncated();
         var image = deferredImage;
@@ -344,8 +350,8 @@ public final class ReplicaStateMachine {
         ends.onAppendRejected();
         produceProcessor.onAppendRejected(rejection);
         epochState.onAppendRejected();
-        // Whole batches of it may be in the file. Until the log's end is written down beside them,
-        // a process that died would take them for what was answered.
+        // Complete batches of the rejected append may be in the file. Until a flush persists the
+        // log end offset, recovery after a process crash would treat them as accepted.
         context.emit(new ReplicaEffect.RequestFlush());
     }
 
@@ -361,7 +367,9 @@ public final class ReplicaStateMachine {
         context.requestFlush(draining);
     }
 
-    /// @param highWatermark before this event
+    /// Completes the fetches and produce requests whose offsets have been reached.
+    ///
+    /// @param highWatermark the high watermark before the current event
     private void completeReached(long highWatermark) {
         var readable = context.highWatermark().offset();
         if (readable > highWatermark) {
@@ -373,7 +381,7 @@ public final class ReplicaStateMachine {
         }
     }
 
-    /// Readers that waited at a follower do not stay when it may serve them no more.
+    /// Rejects the fetches delayed on a follower that may no longer serve them.
     private void rejectUnservableFetches() {
         if (!delayedFetches.isEmpty() && role instanceof ReplicaRole.Follower && !followsInSync()) {
             var decision = new FetchDecision.Rejected(leaderHint());
@@ -384,8 +392,8 @@ public final class ReplicaStateMachine {
     // ---- fetch
 
     private void onPark(ReplicaEvent.ParkFetch park) {
-        // The reader's start offset was judged against a view that may be old by now. The log start
-        // is judged again when it reads.
+        // The fetch offset was checked against a snapshot that may be stale by now. The log start
+        // offset is checked again by the read.
         switch (view().checkFetch(park.offset(), park.leaderEpoch(), park.allowFollower(), 0)) {
             case FetchDecision.Wait _ -> {
                 if (!delayedFetches.park(park.ticket(), park.offset())) {
@@ -398,7 +406,7 @@ public final class ReplicaStateMachine {
         }
     }
 
-    // ---- time, failure, end
+    // ---- ticks, failure and shutdown
 
     private void onTick() {
         produceProcessor.onTick();
@@ -414,8 +422,10 @@ public final class ReplicaStateMachine {
         epochState.onTick();
     }
 
-    /// @param unfinished effects of the event that broke an invariant: who was to be answered then
-    ///   waits no more, and must still hear something
+    /// Takes the replica offline and fails all pending requests.
+    ///
+    /// @param unfinished the effects of the event that violated an invariant; the requests that
+    ///   they would have completed are no longer queued, but still need a response
     private void onFailed(ReplicaEvent.Failed failed, List<ReplicaEffect> unfinished) {
         var outcome = new ProduceOutcome.LogDirOffline(failed.reason(), true);
         var decision = new FetchDecision.Offline(failed.reason());
@@ -439,7 +449,7 @@ public final class ReplicaStateMachine {
     }
 
     private void onDrain() {
-        checkNoAppendInFlight("a drain");
+        checkNoAppendInFlight("a drain event");
         draining = true;
         if (!isOffline()) {
             context.requestFlush(true);
@@ -459,8 +469,9 @@ public final class ReplicaStateMachine {
         delayedFetches.takeAll().forEach(ticket -> wake(ticket, decision));
     }
 
-    /// An append's produce waits still; but for what has to be given back, nothing else is wanted
-    /// any more.
+    /// Fails the requests that an aborted event was about to complete and releases its buffers.
+    /// Other effects are dropped; the request of a dropped `Append` is still queued and is failed
+    /// separately.
     private void failUnfinishedEffects(
             List<ReplicaEffect> unfinished, ProduceOutcome outcome, FetchDecision decision) {
         for (var effect : unfinished) {
@@ -482,6 +493,8 @@ public final class ReplicaStateMachine {
 
     private void checkNoAppendInFlight(String eventName) {
         LogEndOffsets.check(
-                !ends.isAppendInFlight(), eventName + " between an append and its end", 0);
+                !ends.isAppendInFlight(),
+                eventName + " arrived while an append was in progress",
+                0);
     }
 }

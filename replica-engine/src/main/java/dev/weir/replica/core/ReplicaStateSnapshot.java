@@ -4,19 +4,21 @@ package dev.weir.replica.core;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// A replica's state at the end of a turn, for everyone else. Immutable.
+/// An immutable snapshot of a replica's role, ISR and offsets. The replica publishes one after
+/// processing events, so that other threads can check fetch requests without locking.
 ///
-/// @param nodeId this node
-/// @param highWatermark exclusive end of what may be read
-/// @param deletedEndOffset exclusive end of what somebody had deleted: it is not shown, though the
-///   log may still have it
-/// @param durableEndOffset exclusive end of what is on this node's stable storage
-/// @param logEndOffset exclusive end of what is appended
-/// @param isInSyncFollower its leader feeds it and the image has it in the ISR: readers may be
-///   served by it, though it does not lead
-/// @param isAheadOfLeader it keeps committed records that its leader lacks, and does not follow
-/// @param wantsTicks something waits that only time can move
-/// @param closed no new work is taken
+/// @param nodeId this node's id
+/// @param highWatermark the end of the readable records, exclusive
+/// @param deletedEndOffset the end of the records deleted on request, exclusive; they are hidden
+///   even if the log still contains them
+/// @param durableEndOffset the end of the records on this node's stable storage, exclusive
+/// @param logEndOffset the end of the log, exclusive
+/// @param isInSyncFollower whether this is a follower that is in the ISR and has an accepted
+///   session, and so may serve fetches
+/// @param isAheadOfLeader whether the replica has stopped replicating because it has committed
+///   records that its leader lacks
+/// @param wantsTicks whether a timeout, retry or periodic flush is pending
+/// @param closed whether the replica is closed
 public record ReplicaStateSnapshot(
         int nodeId,
         ReplicaRole role,
@@ -32,20 +34,21 @@ public record ReplicaStateSnapshot(
         boolean wantsTicks,
         boolean closed) {
 
-    /// First offset that may be read.
+    /// Returns the first readable offset.
     ///
-    /// @param logStartOffset first offset that the log has
+    /// @param logStartOffset the first offset in the log
     public long startOffset(long logStartOffset) {
         return Math.max(logStartOffset, deletedEndOffset);
     }
 
-    /// Judges a fetch of a reader that takes what a follower has to give, or does not.
+    /// Checks a fetch that a follower may be allowed to serve.
     ///
-    /// A follower never says `OutOfRange`: it may only be behind, and its leader knows.
+    /// A follower never returns `OutOfRange`, because it may just be lagging. It redirects the
+    /// client to the leader instead.
     ///
-    /// @param allowFollower whether it does
-    /// @param knownEpoch highest leader epoch the reader has seen
-    /// @param logStartOffset first offset that the log has
+    /// @param allowFollower whether a follower may serve the fetch
+    /// @param knownEpoch the highest leader epoch that the client has seen
+    /// @param logStartOffset the first offset in the log
     public FetchDecision checkFetch(
             long offset, OptionalInt knownEpoch, boolean allowFollower, long logStartOffset) {
         if (!allowFollower || !isInSyncFollower || closed) {
@@ -63,11 +66,11 @@ public record ReplicaStateSnapshot(
                 : new FetchDecision.Wait();
     }
 
-    /// Judges a fetch of what leaders serve. NOT_LEADER comes before OUT_OF_RANGE: a deposed leader
-    /// knows no range.
+    /// Checks a fetch that only the leader may serve. NOT_LEADER takes precedence over
+    /// OUT_OF_RANGE, because a former leader does not have the current offset range.
     ///
-    /// @param knownEpoch highest leader epoch the reader has seen
-    /// @param logStartOffset first offset that the log has
+    /// @param knownEpoch the highest leader epoch that the client has seen
+    /// @param logStartOffset the first offset in the log
     public FetchDecision checkFetch(long offset, OptionalInt knownEpoch, long logStartOffset) {
         var decision = checkOffsetQuery(knownEpoch);
         return decision instanceof FetchDecision.Read
@@ -75,10 +78,10 @@ public record ReplicaStateSnapshot(
                 : decision;
     }
 
-    /// Judges a question for an offset: `Read` when this replica may answer it. A directory that
-    /// failed still tells what it holds.
+    /// Checks a list-offsets request and returns `Read` if this replica may serve it. A replica
+    /// whose directory has failed can still report its offsets.
     ///
-    /// @param knownEpoch highest leader epoch the asker has seen
+    /// @param knownEpoch the highest leader epoch that the client has seen
     public FetchDecision checkOffsetQuery(OptionalInt knownEpoch) {
         if (closed) {
             return new FetchDecision.Closed();
@@ -94,8 +97,9 @@ public record ReplicaStateSnapshot(
         };
     }
 
-    /// Whether the high watermark has reached this leader's epoch: only then is it known not to lie
-    /// below what readers of an earlier leader have seen.
+    /// Returns whether the high watermark has reached the start of this leader's epoch. Until then,
+    /// it may be below offsets that consumers read from an earlier leader. Always `true` for a
+    /// follower.
     public boolean isHighWatermarkCurrent() {
         return switch (role) {
             case ReplicaRole.Leader leader -> highWatermark >= leader.epochStartOffset();
@@ -104,13 +108,13 @@ public record ReplicaStateSnapshot(
         };
     }
 
-    /// Who leads, for a refusal.
+    /// Returns the current leader, for a NOT_LEADER error.
     public NotLeaderHint leaderHint() {
         return new NotLeaderHint(role.leaderId(), role.leaderEpoch());
     }
 
-    /// A replica whose directory failed goes on to be read while nobody else leads: what lies below
-    /// its high watermark is committed.
+    /// A replica whose directory has failed keeps serving reads while no other node is the leader,
+    /// because the records below its high watermark are committed.
     private boolean canServeAsLeader(OptionalInt knownEpoch) {
         var isLastResort =
                 role instanceof ReplicaRole.Offline
@@ -118,7 +122,7 @@ public record ReplicaStateSnapshot(
         return (role.leaderId() == nodeId || isLastResort) && isEpochCurrent(knownEpoch);
     }
 
-    /// Whether the reader has seen no later leader than this replica.
+    /// Returns whether the client's leader epoch is not newer than this replica's.
     private boolean isEpochCurrent(OptionalInt knownEpoch) {
         return knownEpoch.isEmpty() || knownEpoch.getAsInt() <= role.leaderEpoch();
     }

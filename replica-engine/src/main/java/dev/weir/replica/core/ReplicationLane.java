@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Which stream between two nodes carries a session. Each is on a connection of its own, so that a
-/// refill never delays the in-sync replicas.
+/// Selects one of the two replication streams (lanes) between a pair of nodes. Each lane has its
+/// own connection, so that a replica that is catching up never delays the in-sync replicas.
 public enum ReplicationLane {
-    /// For replicas in the ISR, and for those that have caught up and want to join it.
+    /// The lane for replicas that are in the ISR, or have caught up and are about to join it.
     IN_SYNC,
-    /// For replicas that have much to catch up.
+    /// The lane for replicas that are still catching up.
     CATCHING_UP
 }

@@ -3,8 +3,9 @@ package dev.weir.replica.core;
 
 import java.util.UUID;
 
-/// One session of a follower with the leader of its partition.
+/// Identifies one replication session between a follower and the leader of its partition.
 ///
-/// @param incarnation of the follower's process
-/// @param number rises for the life of that process; the highest that a leader has seen counts
+/// @param incarnation the id of the follower's process
+/// @param number increases over the life of that process; the leader uses only the highest that it
+///   has seen
 public record ReplicationSessionId(UUID incarnation, long number) {}

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/// One partition's decisions, pure: `(state, event, now) -> effects`.
+/// The replication logic of one partition replica, as a deterministic state machine: `(state,
+/// event, now) -> effects`.
 ///
-/// [dev.weir.replica.core.ReplicaStateMachine] owns the state; its shell
-/// ([dev.weir.replica.Partition], or a simulator) feeds it one event at a time and carries out what
-/// it answers. Must not see I/O, clocks, threads, locks, random numbers, buffers or the wire.
+/// [dev.weir.replica.core.ReplicaStateMachine] owns the state. Its caller (an implementation of
+/// [dev.weir.replica.Partition], or the simulator) passes it one `ReplicaEvent` at a time and
+/// executes the `ReplicaEffect`s that it returns. This package must not use I/O, clocks, threads,
+/// locks, random numbers, buffer contents or wire formats.
 @NullMarked
 package dev.weir.replica.core;
 

@@ -6,13 +6,16 @@ import dev.weir.replica.core.PartitionAssignment;
 
 import java.util.HashSet;
 
-/// How logs are opened in a directory that an I/O error had stopped and an operator gave back.
+/// Selects the recovery mode for logs in a data directory that failed with an I/O error and that an
+/// operator has brought back online.
 public final class PostFailureRecovery {
 
     private PostFailureRecovery() {}
 
-    /// Who is counted for what is committed gives nothing up: the controller left it in ISR or ELR
-    /// because there is nobody else.
+    /// Returns the recovery mode for the replica on `nodeId`. A member of the ISR or ELR keeps all
+    /// its valid data, as does every replica if both are empty: the controller left it there
+    /// because no other replica is known to have the committed records. Other replicas drop
+    /// unverified data.
     public static RecoveryMode mode(PartitionAssignment assignment, int nodeId) {
         var holders = new HashSet<>(assignment.isr());
         holders.addAll(assignment.elr());

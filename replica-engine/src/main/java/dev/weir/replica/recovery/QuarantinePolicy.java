@@ -4,19 +4,21 @@ package dev.weir.replica.recovery;
 import dev.weir.log.LogException;
 import dev.weir.replica.core.PartitionAssignment;
 
-/// Whether a replica whose log cannot be opened is set aside, and filled anew from the others.
+/// Decides whether a replica's log that cannot be opened may be quarantined (moved aside) and
+/// replicated again from the leader.
 public final class QuarantinePolicy {
 
     private QuarantinePolicy() {}
 
-    /// Whether a log was not opened for what its files are.
+    /// Returns whether a log failed to open because its files are corrupt or missing.
     public static boolean isCorruption(Throwable failure) {
         return failure instanceof LogException.CorruptLogException
                 || failure instanceof LogException.MissingFileException;
     }
 
-    /// Whether this copy may be given up: another node leads, and this one is in neither ISR nor
-    /// ELR, so that the controller will not make it the leader for the records that it has.
+    /// Returns whether this replica's data may be given up. That requires the partition to have a
+    /// leader and this replica to be in neither the ISR nor the ELR, so that the controller will
+    /// not elect it for the records it had.
     public static boolean mayQuarantine(PartitionAssignment assignment, int nodeId) {
         return assignment.leaderId() != PartitionAssignment.NO_LEADER
                 && !assignment.isr().contains(nodeId)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides how a replica's log is opened after corruption or a disk failure.
+/// Policies for opening a replica's log after corruption or a disk failure. `PostFailureRecovery`
+/// selects the recovery mode, and `QuarantinePolicy` decides whether a corrupt log may be replaced
+/// from the leader.
 @NullMarked
 package dev.weir.replica.recovery;
 

@@ -8,37 +8,41 @@ import dev.weir.replica.core.ProduceOutcome;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Whether a partition's log takes more records. Said when it begins to refuse them and when that
-/// is over, not for each batch that is sent again and again.
+/// Tracks whether a partition's log is rejecting appends for lack of disk space or other resources.
+/// Logs once when the rejections start and once when they end, rather than for every retried batch.
 ///
-/// **Threading:** the partition's turn; [#wasRecentlyRejected] any thread.
+/// Confined to the partition's mailbox, except that [#wasRecentlyRejected] is thread-safe.
 final class AppendRejectionTracker {
 
     private static final Logger LOG = LoggerFactory.getLogger(AppendRejectionTracker.class);
 
-    /// How long a refusal counts. Nobody can tell that a disk has room for a log but by an append,
-    /// and none may come to a replica that nobody waits for.
+    /// How long a rejection is reported. It must expire, because only an append can show that there
+    /// is space again, and a replica outside the ISR may not get one.
     static final long REJECTION_TTL_MS = 5_000;
 
     private static final long NEVER = Long.MIN_VALUE;
 
     private final TopicIdPartition partition;
 
-    /// When an append was refused last, monotonic; [#NEVER] since one was not.
+    /// The monotonic time of the last rejected append, or [#NEVER] if an append has succeeded
+    /// since.
     private volatile long lastRejectedMs = NEVER;
 
     AppendRejectionTracker(TopicIdPartition partition) {
         this.partition = partition;
     }
 
-    /// An append was refused for want of something that may be there later.
+    /// Records that an append was rejected because of a temporary shortage of resources.
     ///
-    /// @return what is missing, for those who sent something
+    /// @return the error for the affected produce requests
     ProduceOutcome onRejected(LogException cause, long nowMs) {
         if (lastRejectedMs == NEVER) {
             LOG.atWarn()
                     .addKeyValue("partition", partition)
-                    .log("No room for records; reads go on: {}", cause.getMessage());
+                    .log(
+                            "Rejecting writes for lack of disk space or other resources; reads"
+                                    + " continue: {}",
+                            cause.getMessage());
         }
         lastRejectedMs = nowMs;
         return switch (cause) {
@@ -48,15 +52,15 @@ final class AppendRejectionTracker {
         };
     }
 
-    /// An append was not refused.
+    /// Records a successful append.
     void onAppended() {
         if (lastRejectedMs != NEVER) {
             lastRejectedMs = NEVER;
-            LOG.atInfo().addKeyValue("partition", partition).log("There is room for records again");
+            LOG.atInfo().addKeyValue("partition", partition).log("The log accepts writes again");
         }
     }
 
-    /// Whether the last append was refused, and that is not long ago.
+    /// Returns whether the last append was rejected less than [#REJECTION_TTL_MS] ago.
     boolean wasRecentlyRejected(long nowMs) {
         var since = lastRejectedMs;
         return since != NEVER && nowMs - since < REJECTION_TTL_MS;

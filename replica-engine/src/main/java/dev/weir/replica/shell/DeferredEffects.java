@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 
-/// What a turn has to tell others, kept until its state is published.
+/// Buffers a partition's outgoing responses, replication messages and controller requests until the
+/// state that they reflect has been published.
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox.
 final class DeferredEffects {
 
     private final TopicIdPartition partition;
@@ -30,8 +31,8 @@ final class DeferredEffects {
         reader = partitionReader;
     }
 
-    /// Takes an answer, a message or a request. An acknowledgement replaces the one right before
-    /// it.
+    /// Adds an effect. An acknowledgement replaces an immediately preceding one of the same
+    /// session.
     void add(ReplicaEffect effect) {
         if (effect instanceof ReplicaEffect.Send next
                 && effects.peekLast() instanceof ReplicaEffect.Send last
@@ -49,9 +50,9 @@ final class DeferredEffects {
                 && before.session().equals(after.session());
     }
 
-    /// Tells everything.
+    /// Delivers all buffered effects in order.
     ///
-    /// @param view as published
+    /// @param view the published state
     void deliver(ReplicaStateSnapshot view) {
         ReplicaEffect effect;
         while ((effect = effects.poll()) != null) {
@@ -68,14 +69,14 @@ final class DeferredEffects {
             } else if (effect instanceof ReplicaEffect.ReportIncompleteLeader report) {
                 ports.controller().reportIncompleteLeader(partition, report);
             } else {
-                throw new IllegalStateException("not for others: " + effect);
+                throw new IllegalStateException("effect cannot be deferred: " + effect);
             }
         }
     }
 
     private PartitionReader reader() {
         if (reader == null) {
-            throw new IllegalStateException("not connected");
+            throw new IllegalStateException("the partition reader has not been set");
         }
         return reader;
     }

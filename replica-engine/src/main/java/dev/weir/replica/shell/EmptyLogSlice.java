@@ -5,9 +5,9 @@ import dev.weir.log.LogSlice;
 
 import java.nio.ByteBuffer;
 
-/// No batches, at an offset.
+/// A log slice without batches, returned by a fetch that finds no records.
 ///
-/// @param baseOffset the offset that was asked for
+/// @param baseOffset the requested offset
 record EmptyLogSlice(long baseOffset) implements LogSlice {
 
     @Override

@@ -19,29 +19,30 @@ import java.util.ArrayDeque;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
-/// Pushes one partition's log to one follower, for one session: whole batches as they lie in the
-/// log, up to its end, as far as the follower's window and the link let it.
+/// Streams a partition's log from the leader to one follower during one replication session. Sends
+/// whole batches as stored, up to the log end offset, subject to the follower's flow-control window
+/// and the connection's backpressure.
 ///
-/// A follower that has everything else is pushed what the turn appended, as it came. What is mapped
-/// is read in the turn and goes out as the mapped slice itself; cold bytes are read by a reader
+/// A follower that is caught up is sent the batches just appended, from their original buffers.
+/// Memory-mapped data is read inline and sent without a copy. Other data is read by a reader
 /// thread, one read at a time.
 ///
-/// **Threading:** the partition's turn. **Bound:** [#WINDOW_BYTES] are out and not acknowledged,
-/// but the first batch always goes.
+/// Not thread-safe: confined to the partition's mailbox. At most [#WINDOW_BYTES] are
+/// unacknowledged, except that the first batch is always sent.
 final class FollowerPushStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowerPushStream.class);
 
-    /// Most bytes that are pushed and not acknowledged.
+    /// The maximum number of unacknowledged bytes.
     static final int WINDOW_BYTES = 4 << 20;
 
-    /// Bytes of one push, except where one batch is larger.
+    /// The maximum size of a push, unless a single batch is larger.
     static final int PUSH_BYTES = 256 << 10;
 
-    /// Pushes that may wait in front of a follower, whatever their size.
+    /// The maximum number of unacknowledged pushes, regardless of their size.
     private static final int MAX_UNACKED_PUSHES = 256;
 
-    /// Pushes of one turn; then other events have their chance.
+    /// The maximum number of pushes per mailbox turn, so that other events are not starved.
     private static final int MAX_PUSHES_PER_TURN = 4;
 
     private final PartitionLog log;
@@ -63,7 +64,7 @@ final class FollowerPushStream {
 
     private record UnackedPush(long endOffset, int bytes) {}
 
-    /// Lends a slice's bytes to a link.
+    /// Wraps a log slice for a push. Releasing the push releases the slice.
     private record SliceBatches(LogSlice slice) implements PushedBatches {
 
         @Override
@@ -82,8 +83,8 @@ final class FollowerPushStream {
         }
     }
 
-    /// @param leaderEpoch of the leader whose feed this is
-    /// @param mailbox takes what comes back to the partition
+    /// @param leaderEpoch the current leader epoch
+    /// @param mailbox submits tasks to the partition's mailbox
     FollowerPushStream(
             PartitionLog log,
             PartitionContext context,
@@ -106,29 +107,31 @@ final class FollowerPushStream {
         return stopped;
     }
 
-    /// Whether only time lets it go on: the readers had no room for it.
+    /// Returns whether the stream is waiting for a tick to retry a read that the reader pool
+    /// rejected.
     boolean isAwaitingRetry() {
         return readRejected && !stopped;
     }
 
-    /// Time passed.
+    /// Allows a rejected read to be retried.
     void tick() {
         readRejected = false;
     }
 
-    /// A push is due, empty if need be.
+    /// Makes the next [#pump] send a push, even if it is empty.
     void forcePush() {
         pushDue = true;
     }
 
-    /// The follower holds everything below an offset.
+    /// Frees the window space of the pushes that end at or below `ackedEnd`.
     void advance(long ackedEnd) {
         while (!unacked.isEmpty() && unacked.peek().endOffset() <= ackedEnd) {
             unackedBytes -= unacked.remove().bytes();
         }
     }
 
-    /// The link admits pushes again, or it is this feed's turn again.
+    /// Resumes the stream after the link has become writable, or otherwise after it yielded to
+    /// other events.
     void resume(boolean linkWritable) {
         if (linkWritable) {
             waitsForLink = false;
@@ -137,15 +140,16 @@ final class FollowerPushStream {
         }
     }
 
-    /// Pushes nothing any more.
+    /// Stops the stream permanently.
     void stop() {
         stopped = true;
     }
 
-    /// Pushes what can go now.
+    /// Sends as many pushes as the limits allow.
     ///
-    /// @param view as published
-    /// @param justAppended what this turn has appended, if it is at hand
+    /// @param view the published state
+    /// @param justAppended the batches appended in this turn, or `null` if they are not available
+    ///   in memory
     void pump(ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
         for (var pushes = 0; !stopped && !waitsForLink && !waitsForTurn; pushes++) {
             var hasWindow =
@@ -180,7 +184,7 @@ final class FollowerPushStream {
         mailbox.accept(new PartitionTask.PushResumed(this, linkWritable));
     }
 
-    /// @return whether batches were pushed
+    /// Pushes the next batches and returns whether any were sent.
     private boolean pushNext(
             ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
         if (justAppended == null || justAppended.baseOffset() != nextOffset) {
@@ -234,14 +238,14 @@ final class FollowerPushStream {
         }
     }
 
-    /// A cold read has come back. What it brought is given back if it is not wanted any more.
+    /// Handles a completed disk read. Releases the data if it is no longer needed.
     void onRead(ReplicaStateSnapshot view, ReadResult result) {
         waitsForRead = false;
         switch (result) {
             case ReadResult.Batches(var slice) when stopped -> slice.release();
             case ReadResult.Batches(var slice) -> push(view, slice);
             case ReadResult.WouldBlock _ ->
-                    throw new IllegalStateException("a read that may block was answered with Cold");
+                    throw new IllegalStateException("a blocking read returned WouldBlock");
             case ReadResult.OutOfRange _ -> fail();
         }
     }
@@ -257,7 +261,7 @@ final class FollowerPushStream {
             return false;
         }
         if (slice.baseOffset() < nextOffset) {
-            // The follower's end lies inside a batch: it is not a copy of this log.
+            // The follower's log ends in the middle of a batch, so it is not a prefix of this log.
             slice.release();
             fail();
             return false;
@@ -301,7 +305,9 @@ final class FollowerPushStream {
             LOG.atError()
                     .addKeyValue("partition", log.partition())
                     .setCause(failure)
-                    .log("A read for follower {} failed", target.follower());
+                    .log(
+                            "Failed to read the log for replication to follower {}",
+                            target.follower());
         }
         fail();
     }

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// The feeds of a leader, at most one a follower.
+/// Holds the streams on which a leader pushes batches to its followers, at most one per follower.
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox.
 final class FollowerPushStreams {
 
     private final PartitionLog log;
@@ -27,7 +27,7 @@ final class FollowerPushStreams {
         this.mailbox = mailbox;
     }
 
-    /// Begins a feed, in place of any earlier one of that follower.
+    /// Starts a stream, replacing any earlier one to the same follower.
     void start(ReplicaEffect.StartPush target, int leaderEpoch) {
         stop(target.follower());
         streams.put(
@@ -49,7 +49,7 @@ final class FollowerPushStreams {
         }
     }
 
-    /// A push to everybody is due, empty if need be.
+    /// Makes every stream send a push, even if it is empty.
     void forcePushAll() {
         streams.values().forEach(FollowerPushStream::forcePush);
     }
@@ -66,16 +66,17 @@ final class FollowerPushStreams {
         streams.clear();
     }
 
-    /// Takes a feed out that cannot go on.
+    /// Removes a stream that has failed.
     ///
-    /// @return whether it was still the follower's
+    /// @return whether it was still the follower's current stream
     boolean remove(FollowerPushStream stream) {
         return streams.remove(stream.target().follower(), stream);
     }
 
-    /// Pushes what can go now.
+    /// Sends as many pushes as the limits allow on every stream.
     ///
-    /// @param justAppended what this turn has appended, if it is at hand
+    /// @param justAppended the batches appended in this turn, or `null` if they are not available
+    ///   in memory
     void pump(ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
         if (!streams.isEmpty()) {
             streams.values().forEach(stream -> stream.pump(view, justAppended));

@@ -5,14 +5,15 @@ import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.core.ReplicaMessage;
 
-/// The check of what other replicas send, on the thread that received it: header and CRC of every
-/// batch, and that they follow each other. Records are not walked; the leader did that.
+/// Validates the batches that a follower receives from its leader, on the receiving thread. Checks
+/// each batch's header and CRC, and that offsets and leader epochs are in order. Individual records
+/// are not checked, because the leader has done that.
 final class InboundBatchValidator {
 
     private InboundBatchValidator() {}
 
-    /// Batches may be larger than this node takes from clients: what the partition has was taken by
-    /// nodes that are, or were, set otherwise.
+    /// Returns whether a message is valid. Batches may exceed this node's size limit for clients,
+    /// because they may have been accepted by a node with a different limit.
     static boolean isValid(ReplicaMessage message) {
         return switch (message) {
             case ReplicaMessage.Push push -> isValid(push);

@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 
-/// What a turn has just appended, still in the memory it came in: a follower that stands right
-/// before it is pushed these very bytes, and the log is not read.
+/// The batches that the leader has just appended, still in their original buffer. They are pushed
+/// directly to followers that are caught up, which avoids reading them back from the log.
 ///
-/// They are only borrowed: the turn forgets them at its end, and a push keeps them until its frame
-/// is written. Nobody writes to them after the append. The produce that brought them counts them no
-/// more by then, so they are counted here while a push has them.
+/// The partition drops its reference at the end of the mailbox turn, and each push keeps one until
+/// its frame is written. The buffer is not modified after the append. By then it no longer counts
+/// against the produce request's memory, so it is accounted for here while a push references it.
 ///
-/// @param baseOffset the log's end before them
-/// @param endOffset the log's end behind them
-/// @param bytes whole batches as the log has them, offsets and epoch stamped
-/// @param onBytesHeld as in [dev.weir.replica.PartitionPorts]
-/// @param references that have them now
+/// @param baseOffset the log end offset before the append
+/// @param endOffset the log end offset after the append
+/// @param bytes whole batches as stored in the log, with their offsets and leader epoch set
+/// @param onBytesHeld the memory accounting callback of [dev.weir.replica.PartitionPorts]
+/// @param references the number of pushes that reference the buffer
 record JustAppendedBatches(
         long baseOffset,
         long endOffset,
@@ -30,14 +30,18 @@ record JustAppendedBatches(
         AtomicInteger references)
         implements PushedBatches {
 
-    /// Several batches are put together up to here: one push costs more than such a copy.
+    /// The maximum total size of batches that are copied into one buffer. Up to this size, a copy
+    /// is cheaper than an extra push.
     static final int MAX_COALESCED_BYTES = 64 << 10;
 
     /// Allows for the header of a request with a single batch.
     private static final int ARRAY_SLACK_BYTES = 1024;
 
-    /// @param batches as appended, in order
-    /// @return null if they are too many to be put together: the log has them too
+    /// Wraps a single batch, or copies several into one buffer.
+    ///
+    /// @param batches the appended batches, in order
+    /// @return `null` if several batches together exceed [#MAX_COALESCED_BYTES]; they must then be
+    ///   read from the log
     static @Nullable JustAppendedBatches of(
             long baseOffset, long endOffset, List<ByteBuffer> batches, LongConsumer onBytesHeld) {
         if (batches.size() == 1) {
@@ -71,7 +75,7 @@ record JustAppendedBatches(
                 : batch;
     }
 
-    /// Lends them to one more push, which [releases][#release] them.
+    /// Adds a reference for one more push, which must [#release] it.
     JustAppendedBatches retain() {
         if (references.getAndIncrement() == 0) {
             onBytesHeld.accept(sizeBytes());

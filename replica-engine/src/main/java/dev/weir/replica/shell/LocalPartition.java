@@ -50,10 +50,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntConsumer;
 
-/// A partition over a log on this node: mailbox, replica, log, and what connects them.
+/// The [Partition] implementation for a replica whose log is open on this node. Connects the log,
+/// the replica state machine, and the mailbox that serializes the partition's events.
 ///
-/// A produce: checked here → mailbox → [PartitionEventProcessor] → log. A fetch: [PartitionReader],
-/// and the mailbox only to wait.
+/// A produce request is validated here, queued in the mailbox, and appended by
+/// [PartitionEventProcessor]. A fetch is served by [PartitionReader] and uses the mailbox only if
+/// it has to wait.
 public final class LocalPartition implements Partition {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalPartition.class);
@@ -64,7 +66,8 @@ public final class LocalPartition implements Partition {
     private final Mailbox<PartitionTask> mailbox;
     private final PartitionReader reader;
 
-    /// Of the newest image: batches are checked before their turn.
+    /// The limit from the newest metadata. It is kept here because batches are validated before
+    /// they are queued.
     private volatile int maxBatchBytes;
 
     private volatile PartitionConfig config = PartitionConfig.DEFAULT;
@@ -75,8 +78,8 @@ public final class LocalPartition implements Partition {
     private final RepairSource repairSource;
     private volatile boolean isRefilling;
 
-    /// @param log open and recovered; the partition's own from now on
-    /// @param highWatermark the checkpointed one, 0 if there is none
+    /// @param log an open, recovered log, which this partition uses exclusively from now on
+    /// @param highWatermark the checkpointed high watermark, or 0 if there is none
     public LocalPartition(PartitionLog log, long highWatermark, PartitionContext services) {
         this.log = log;
         this.services = services;
@@ -149,7 +152,8 @@ public final class LocalPartition implements Partition {
         var batch = command.batch();
         int at = batch.position();
         int bytes = batch.remaining();
-        // A copy may contain records without a key from before its topic was compacted.
+        // A batch copied from another log may contain records without a key from before its topic
+        // was compacted.
         if (command.keepsOffsets()) {
             return BatchValidator.checkForCopy(batch, at, bytes, maxBatchBytes);
         }
@@ -178,7 +182,8 @@ public final class LocalPartition implements Partition {
 
     private void enqueue(ProduceParams command, QueuedProduce queued, RecordBatch batch) {
         long wallMs = services.clocks().wallMs().getAsLong();
-        // A copy was checked by the log that first stored it, with that log's clock and settings.
+        // A copied batch was checked by the log that first stored it, with that log's clock and
+        // settings.
         var rejection =
                 command.keepsOffsets()
                         ? Optional.<ProduceOutcome>empty()
@@ -262,7 +267,8 @@ public final class LocalPartition implements Partition {
     private <T> CompletableFuture<T> submitQuery(PartitionTask query, CompletableFuture<T> result) {
         return mailbox.offer(query)
                 ? result
-                : CompletableFuture.failedFuture(new RejectedExecutionException("partition queue"));
+                : CompletableFuture.failedFuture(
+                        new RejectedExecutionException("the partition's queue is full"));
     }
 
     @Override
@@ -344,17 +350,18 @@ public final class LocalPartition implements Partition {
                 : Optional.empty();
     }
 
-    /// Brings what the metadata says. Takes effect in a turn of its own, in the order of the calls.
+    /// Queues a metadata update. Updates take effect asynchronously, in the order of the calls.
     public void applyImage(
             PartitionAssignment assignment, PartitionConfig config, LogConfig logConfig) {
         mailbox.post(imageTask(assignment, config, logConfig));
     }
 
-    /// Brings the first image, as [#applyImage] does, but in this thread: of a thousand partitions
-    /// opened at once none stands before the others' records in the workers' line.
+    /// Applies the first metadata like [#applyImage], but on the calling thread. This keeps a
+    /// thousand partitions that are opened at once from delaying other partitions' records in the
+    /// worker queue.
     ///
-    /// @param publish lets others find the partition; nothing that they bring comes before the
-    ///   image
+    /// @param publish makes the partition visible to other threads; their requests are processed
+    ///   after the metadata
     public void start(
             PartitionAssignment assignment,
             PartitionConfig config,
@@ -372,45 +379,49 @@ public final class LocalPartition implements Partition {
                 logConfig, new ReplicaEvent.ImageChanged(assignment, config));
     }
 
-    /// The high watermark, for the checkpoint.
+    /// Returns the last published high watermark, for the checkpoint file.
     public long highWatermark() {
         return processor.view().highWatermark();
     }
 
-    /// Lets time pass, if anything here waits for it. To be called a few times a second: deadlines
-    /// are kept, and what `replicated` topics appended is flushed, by this.
+    /// Queues a tick if the partition has pending timed work. Must be called several times a
+    /// second, because ticks enforce deadlines and flush topics with durability `replicated`.
     public void tick() {
         if (processor.tryScheduleTick()) {
             mailbox.post(new PartitionTask.Step(new ReplicaEvent.Tick()));
         }
     }
 
-    /// Removes and compacts what the topic does not keep. To be called now and then.
+    /// Queues a run of retention and compaction. Must be called periodically.
     public void clean() {
         if (log.logEndOffset() > 0) {
             mailbox.post(new PartitionTask.Clean());
         }
     }
 
-    /// As [#clean], but only if the topic sets `max.compaction.lag.ms`. Call it every few seconds.
+    /// Like [#clean], but only if the topic sets `max.compaction.lag.ms`. Must be called every few
+    /// seconds.
     public void checkCompactionLag() {
         if (compaction.hasMaxLag()) {
             clean();
         }
     }
 
-    /// Takes a message of another replica. A push is dropped if the queue is full, and whatever
-    /// carries bytes that are not valid: what is lost is sent again.
+    /// Handles a message from another replica. Drops invalid messages, and drops pushes if the
+    /// queue is full; the protocol resends lost data.
     ///
-    /// **Threading:** any thread; may do the work inline.
+    /// Thread-safe. May process the message on the calling thread.
     ///
-    /// @param message the bytes of a push are the partition's from now on
+    /// @param message if it is a push, the partition takes ownership of its buffer
     public void receive(int fromNode, ReplicationLane lane, ReplicaMessage message) {
         var isValid = InboundBatchValidator.isValid(message);
         if (!isValid) {
             LOG.atError()
                     .addKeyValue("partition", id())
-                    .log("Node {} sent on {} what is not valid; it is dropped", fromNode, lane);
+                    .log(
+                            "Dropped an invalid replication message from node {} on lane {}",
+                            fromNode,
+                            lane);
         }
         var event = new PartitionTask.Step(new ReplicaEvent.Received(fromNode, message));
         if (isValid && mailbox.offerInline(event)) {
@@ -419,12 +430,13 @@ public final class LocalPartition implements Partition {
         if (message instanceof ReplicaMessage.Push push) {
             push.batches().release();
         } else if (isValid) {
-            // Small and few: that clients fill the queue must not hold up those who acknowledge.
+            // These messages are small and few, so they bypass the queue limit. Clients that fill
+            // the queue must not block acknowledgements.
             mailbox.post(event);
         }
     }
 
-    /// The stream that carried a lane to or from a node broke.
+    /// Reports that the stream of a lane to or from a node has failed.
     public void onLinkBroken(int node, ReplicationLane lane) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.LinkBroken(node, lane)));
     }
@@ -434,39 +446,41 @@ public final class LocalPartition implements Partition {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.SlowTransfer(node, lane)));
     }
 
-    /// The controller's answer to a proposed in-sync set.
+    /// Delivers the controller's response to an ISR proposal.
     public void onIsrResponse(long proposalNumber, AlterIsrOutcome outcome) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.IsrResponse(proposalNumber, outcome)));
     }
 
-    /// The directory failed: nothing is acknowledged any more; reads go on where possible.
+    /// Takes the replica offline after its directory failed. It stops acknowledging writes, but
+    /// still serves reads where possible.
     public void onDirectoryFailed(String reason) {
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.Failed(reason, true)));
     }
 
-    /// Takes no new produces, and flushes, so that what waits is answered.
+    /// Stops accepting produce requests and flushes the log, so that pending requests can complete.
     ///
-    /// @return done when nothing waits for an answer
+    /// @return a future that completes when no produce request is pending
     public CompletableFuture<Void> drain() {
         var drained = processor.drainedFuture();
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.Drain()));
         return drained;
     }
 
-    /// Takes nothing any more and answers what waits with `Closed`.
+    /// Stops accepting requests and completes the pending ones with `Closed`.
     ///
-    /// @return done when no turn and no flush will touch the log any more: its owner may close it
+    /// @return a future that completes when no mailbox turn or flush will access the log again, so
+    ///   that the caller may close it
     public CompletableFuture<Void> close() {
         var idle = processor.idleFuture();
         mailbox.post(new PartitionTask.Step(new ReplicaEvent.Close()));
         return idle;
     }
 
-    /// Compares a segment with what was written, and mends it with what other replicas in sync
-    /// have. Waits for the disk and for them.
+    /// Verifies a segment and repairs corrupt ranges with data from other in-sync replicas. Blocks
+    /// on the disk and on those replicas.
     ///
-    /// @param baseOffset of the segment
-    /// @param throttle told of bytes that were read, and may wait
+    /// @param baseOffset the base offset of the segment
+    /// @param throttle called with the number of bytes read; may block
     public LogScrub.ScanResult scrub(long baseOffset, IntConsumer throttle) {
         var nowMs = services.clocks().wallMs().getAsLong();
         var startOffset = processor.view().startOffset(log.logStartOffset());
@@ -474,7 +488,7 @@ public final class LocalPartition implements Partition {
                 .scan(baseOffset, new LogScrub.Options(repairSource, throttle, startOffset, nowMs));
     }
 
-    /// The log, for its owner: to close it after [#close], and to delete it.
+    /// Returns the log, so that the data directory can close it after [#close] or delete it.
     public PartitionLog log() {
         return log;
     }

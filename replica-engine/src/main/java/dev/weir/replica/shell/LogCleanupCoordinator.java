@@ -8,10 +8,10 @@ import dev.weir.log.PartitionLog;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
-/// What a partition's log loses by its topic's `cleanup.policy`: old segments, and records that
-/// newer ones replace.
+/// Applies a topic's `cleanup.policy` to one partition's log by running retention
+/// ([RetentionEnforcer]) and compaction ([LogCompactor]).
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox.
 final class LogCleanupCoordinator {
 
     private final RetentionEnforcer retention;
@@ -23,61 +23,63 @@ final class LogCleanupCoordinator {
         compactor = new LogCompactor(log, threads.compactionScheduler(), mailbox);
     }
 
-    /// Whether another thread works on the log's files.
+    /// Returns whether a background thread is working on the log's files.
     boolean isRunning() {
         return retention.isRunning() || compactor.isRunning();
     }
 
-    /// Begins what is due. Not while the log is being cut.
+    /// Starts retention and compaction if they are due. Must not be called during a truncation.
     ///
-    /// @param deletedEnd exclusive end of what somebody had deleted
-    /// @param removableEnd exclusive end of what may go as a whole
-    /// @param committedEnd exclusive end of what may be compacted
-    /// @param expiryMs wall time by which things are old; empty: nothing is known to be
-    /// @param mayRemoveTombstones whether every replica has the deletions that are in the log
-    /// @return whether the log begins later now
+    /// @param deletedEnd the end of the records deleted on request, exclusive
+    /// @param removableEnd the limit for retention, exclusive
+    /// @param committedEnd the limit for compaction, exclusive
+    /// @param expiryMs the wall-clock time against which ages are measured; empty if the clock is
+    ///   not trusted
+    /// @param mayRemoveTombstones whether every replica has the tombstones that are in the log
+    /// @return whether the log start offset advanced
     boolean maybeStart(
             long deletedEnd,
             long removableEnd,
             long committedEnd,
             OptionalLong expiryMs,
             boolean mayRemoveTombstones) {
-        // At the beginning of time nothing is old, and a log may be too large all the same.
+        // At time 0 nothing has expired, but size-based retention still applies.
         var hasAdvanced = retention.advanceLogStart(deletedEnd, removableEnd, expiryMs.orElse(0));
-        // A pass takes tombstones away by their age.
+        // Compaction needs a trusted clock, because it removes tombstones by age.
         expiryMs.ifPresent(wallMs -> compactor.begin(committedEnd, wallMs, mayRemoveTombstones));
         return hasAdvanced;
     }
 
-    /// The log start was written down, or not.
+    /// Records that the write of the log start checkpoint has finished, successfully or not.
     void onLogStartCheckpointed(LogStartCheckpoint start) {
         retention.onLogStartCheckpointed(start);
     }
 
-    /// A piece of a pass is done.
+    /// Records that a compaction step has finished.
     void onCompactionStepDone() {
         compactor.onStepDone();
     }
 
-    /// The cleaner, which was busy, has time for this log.
+    /// Records that this log was granted the compaction permit that it was waiting for.
     void onCompactionSlot() {
         compactor.onCompactionSlot();
     }
 
-    /// Everything that was due has begun.
+    /// Releases the compaction permit if no compaction was started with it.
     void releaseUnusedSlot() {
         compactor.releaseUnusedSlot();
     }
 
-    /// Takes what other threads have done, and goes on. Not while the log is being cut.
+    /// Applies the results of finished background work and starts the next steps. Must not be
+    /// called during a truncation.
     ///
-    /// @throws LogException the log failed
+    /// @throws LogException if the log fails
     void resume() {
         retention.resume();
         compactor.resume();
     }
 
-    /// Begins nothing any more, and ends soon.
+    /// Cancels running work and prevents new work from starting.
     void cancel() {
         retention.cancel();
         compactor.cancel();

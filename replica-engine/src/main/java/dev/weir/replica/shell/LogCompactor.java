@@ -14,14 +14,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/// Compacts a partition's log, a piece at a time, beside everything else that happens to it: the
-/// [CompactionScheduler]'s thread reads and writes, and the turn only swaps segments.
+/// Compacts one partition's log in the background, one step at a time. The [CompactionScheduler]'s
+/// thread reads and rewrites segments, and the partition's mailbox thread only swaps them in.
 ///
 /// ```
-///   idle ──▶ queued at the cleaner ──▶ a piece works ⇄ the turn takes it ──▶ idle
+///   IDLE ──▶ QUEUED (for the permit) ──▶ RUNNING ⇄ DONE ──▶ IDLE
 /// ```
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox.
 final class LogCompactor {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogCompactor.class);
@@ -33,9 +33,9 @@ final class LogCompactor {
     private enum State {
         IDLE,
         QUEUED,
-        /// A piece of a pass is at work.
+        /// A compaction step is running.
         RUNNING,
-        /// A piece is done, and the turn has not taken it.
+        /// A step has finished, but its result has not been applied yet.
         DONE
     }
 
@@ -50,15 +50,15 @@ final class LogCompactor {
         this.mailbox = mailbox;
     }
 
-    /// Whether a thread works on the log's files.
+    /// Returns whether a background thread is working on the log's files.
     boolean isRunning() {
         return state == State.RUNNING;
     }
 
-    /// Begins a pass, if one is due.
+    /// Starts a compaction pass if one is due.
     ///
-    /// @param committedEnd exclusive end of what may be compacted
-    /// @param mayRemoveTombstones whether every replica has the deletions that are in the log
+    /// @param committedEnd the limit for compaction, exclusive
+    /// @param mayRemoveTombstones whether every replica has the tombstones that are in the log
     void begin(long committedEnd, long wallMs, boolean mayRemoveTombstones) {
         if (state != State.IDLE || isCancelled) {
             return;
@@ -82,13 +82,13 @@ final class LogCompactor {
         return hasSlot;
     }
 
-    /// It was queued, and has the cleaner's turn now.
+    /// Records that this log was granted the compaction permit that it was waiting for.
     void onCompactionSlot() {
         state = State.IDLE;
         hasSlot = true;
     }
 
-    /// Does not keep a turn that it has no use for.
+    /// Releases the compaction permit if no pass is using it.
     void releaseUnusedSlot() {
         if (hasSlot && state == State.IDLE) {
             hasSlot = false;
@@ -109,7 +109,7 @@ final class LogCompactor {
                 });
     }
 
-    /// A piece is done.
+    /// Records that a step has finished.
     void onStepDone() {
         state = State.DONE;
         if (isCancelled) {
@@ -117,9 +117,10 @@ final class LogCompactor {
         }
     }
 
-    /// Takes the piece that is done, if there is one. Not while the log is being cut.
+    /// Applies the result of the finished step, if any, and starts the next one. Must not be called
+    /// during a truncation.
     ///
-    /// @throws LogException the log failed
+    /// @throws LogException if the log fails
     void resume() {
         var done = task;
         if (done == null || state != State.DONE) {
@@ -142,14 +143,16 @@ final class LogCompactor {
                         failure ->
                                 LOG.atWarn()
                                         .addKeyValue("partition", log.partition())
-                                        .log("Compaction ended early: {}", failure.getMessage()));
+                                        .log(
+                                                "Compaction stopped before it was complete: {}",
+                                                failure.getMessage()));
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
-                .log("Compaction: {} records went", done.removedRecords());
+                .log("Compaction removed {} records", done.removedRecords());
     }
 
-    /// The pass is over, or is given up with a segment that was ready: another piece lets go of
-    /// what it holds.
+    /// Ends the pass. If it is abandoned with a segment ready to be swapped in, one more step runs
+    /// to release that segment.
     private void finish() {
         var last = task;
         task = null;
@@ -162,7 +165,7 @@ final class LogCompactor {
         runStep(last);
     }
 
-    /// Begins nothing any more, and ends soon.
+    /// Cancels the running pass and prevents new ones.
     void cancel() {
         isCancelled = true;
         var current = task;
@@ -174,10 +177,11 @@ final class LogCompactor {
         }
     }
 
-    /// Holds a pass back to [#BYTES_PER_SECOND], in pauses that are worth a thread's sleep.
+    /// Limits a pass to [#BYTES_PER_SECOND]. Short delays are accumulated until a sleep is
+    /// worthwhile.
     private static final class Throttle implements IntConsumer {
 
-        /// What a pass reads in a second at most, once for keys and once for records.
+        /// The maximum read rate of a pass, which reads the log once for keys and once for records.
         private static final long BYTES_PER_SECOND = 128L << 20;
 
         private static final long MIN_PAUSE_NS = 5_000_000;

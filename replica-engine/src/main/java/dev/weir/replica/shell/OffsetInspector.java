@@ -10,14 +10,15 @@ import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.OffsetInspection;
 
-/// Looks what a log has at one offset. Shows nothing of a record but its timestamp.
+/// Reads the batch at one offset of a log and describes it as an [OffsetInspection], for
+/// diagnostics. Of the record itself, only the timestamp is exposed.
 ///
-/// **Threading:** any thread that may wait for the disk.
+/// Thread-safe. Blocks on the disk.
 final class OffsetInspector {
 
     private OffsetInspector() {}
 
-    /// @param startOffset first offset that may be read: files may have more
+    /// @param startOffset the first readable offset; the files may still contain earlier records
     static OffsetInspection inspect(PartitionLog log, long startOffset, long offset) {
         if (offset < startOffset) {
             return new OffsetInspection.Removed(startOffset);
@@ -29,7 +30,7 @@ final class OffsetInspector {
                                 ? new OffsetInspection.Removed(start)
                                 : new OffsetInspection.Unwritten(end);
                 case ReadResult.WouldBlock _ ->
-                        throw new IllegalStateException("a read that may block was not done");
+                        throw new IllegalStateException("a blocking read returned WouldBlock");
                 case ReadResult.Batches(var slice) -> {
                     try {
                         yield slice.sizeBytes() == 0
@@ -72,7 +73,7 @@ final class OffsetInspector {
             }
             return new OffsetInspection.Compacted(batch.nextOffset());
         } catch (RecordFormatException _) {
-            // Its CRC was right when it was read from the disk.
+            // The batch passed its CRC check when it was read, so this is not corruption on disk.
             return new OffsetInspection.Undecodable(headerOf(batch));
         }
     }

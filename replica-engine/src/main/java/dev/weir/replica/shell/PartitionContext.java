@@ -10,17 +10,19 @@ import dev.weir.replica.core.ReplicaLimits;
 
 import java.util.function.Consumer;
 
-/// What all partitions of one data directory share. Everything that a partition does not decide
-/// itself comes from here, time and threads included: the same calls in the same order do the same.
+/// The dependencies and limits shared by all partitions of one data directory. Partitions get even
+/// their clocks and threads from here, so the same calls in the same order give the same results.
 ///
-/// @param identity of the replicas
-/// @param threads run what a caller's thread must not
-/// @param flushScheduler of the directory
-/// @param ports to other nodes
-/// @param onLogFailure told, once or more, that a log failed, and with it the directory
-/// @param onCommittedTruncation told that a replica gave up what it knew to be committed
-/// @param mailboxCapacity events that may wait in front of one partition
-/// @param maxBatchBytes largest batch taken from clients, whatever a topic says
+/// @param identity the node, process and directory of the replicas
+/// @param threads the executors for work that must not run on the caller's thread
+/// @param flushScheduler the directory's flush scheduler
+/// @param ports the connections to other nodes
+/// @param onLogFailure called, possibly more than once, when a log fails, which may also fail the
+///   directory
+/// @param onCommittedTruncation called when a replica truncates records that it knew to be
+///   committed
+/// @param mailboxCapacity the maximum number of queued events per partition
+/// @param maxBatchBytes the maximum size of a batch from a client, regardless of topic settings
 public record PartitionContext(
         ReplicaIdentity identity,
         PartitionExecutors threads,
@@ -33,9 +35,10 @@ public record PartitionContext(
         int mailboxCapacity,
         int maxBatchBytes) {
 
-    /// Events in front of one partition, unless there is a reason.
+    /// The default maximum number of queued events per partition.
     public static final int MAILBOX_CAPACITY = 1_024;
 
-    /// Largest batch that any topic may be set to take, and so every follower takes.
+    /// The highest batch size limit that a topic can have, and therefore the size that every
+    /// follower accepts.
     public static final int MAX_BATCH_BYTES = 32 << 20;
 }

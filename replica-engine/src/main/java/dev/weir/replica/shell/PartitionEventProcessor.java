@@ -32,14 +32,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
-/// The turns of one partition: feeds the replica, carries out what it answers.
+/// Processes the events in one partition's mailbox: passes each to the [ReplicaStateMachine] and
+/// executes the resulting effects, such as appends, flushes and responses.
 ///
-/// Batches that clients sent one after the other in a turn are written with one gathering write;
-/// any other event writes what came before it. At the turn's end the new state is published, then
-/// produces are answered, fetches woken, messages sent and followers fed: who is told sees what he
-/// is told of.
+/// Consecutive produced batches in one turn (one run of the mailbox) are appended with a single
+/// gathering write; any other event first writes the batches before it. At the end of the turn the
+/// new state is published, and only then are requests completed, messages sent and batches pushed.
+/// A recipient therefore always sees the state that it was notified of.
 ///
-/// **Threading:** owned by the thread that drains the mailbox; [#view] by any.
+/// Confined to the thread that drains the mailbox. [#view] may be called on any thread.
 final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionEventProcessor.class);
@@ -55,7 +56,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     private final AppendRejectionTracker appendRejections;
     private final FlushWaiters<Runnable> flushWaiters = new FlushWaiters<>();
 
-    // They begin small: there is one of each for every partition, used or not.
+    // These start small, because every partition has them, even an idle one.
     private final ArrayList<QueuedProduce> appends = new ArrayList<>(1);
     private final ArrayDeque<QueuedProduce> written = new ArrayDeque<>(1);
     private @Nullable QueuedProduce currentProduce;
@@ -64,10 +65,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     private boolean draining;
     private boolean closed;
 
-    // Kept until a cut has left the log to the turn again.
+    // Held back while a truncation has exclusive use of the log.
     private final ArrayDeque<FlushTicket> pendingFlushResults = new ArrayDeque<>(1);
     private @Nullable LogConfig pendingConfig;
-    // Of this turn only, and as the log has it: a cut forgets it.
+    // Valid only during the current turn. A truncation clears it, because it must match the log.
     private @Nullable JustAppendedBatches justAppended;
 
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -79,7 +80,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     private volatile boolean wantsTicks;
     private final AtomicBoolean isTickQueued = new AtomicBoolean();
 
-    /// The last leader epoch of which it was said that the leader lacks committed records.
+    /// The last leader epoch for which a leader that lacks committed records was logged.
     private int lastReportedEpoch = -1;
 
     PartitionEventProcessor(
@@ -98,7 +99,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         this.wantsTicks = view.wantsTicks();
     }
 
-    /// Closes the circle, before the first event.
+    /// Sets the mailbox and reader, which themselves depend on this object. Must be called before
+    /// the first event.
     void connect(Mailbox<PartitionTask> mailbox, PartitionReader partitionReader) {
         ownMailbox = mailbox;
         deferredEffects.connect(partitionReader);
@@ -108,23 +110,23 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         return view;
     }
 
-    /// Whether records were refused just now for want of room. Any thread.
+    /// Returns whether an append was recently rejected for lack of space. Thread-safe.
     boolean isOutOfSpace() {
         return appendRejections.wasRecentlyRejected(context.clocks().monotonicMs());
     }
 
-    /// Whether something waits here that only time can move, and no tick is on its way to it: a
-    /// partition that gets no turns is not buried in them. Any thread; after `true` a tick is due.
+    /// Returns whether the partition needs a tick and has none queued; the caller must then queue
+    /// one. This keeps ticks from piling up in a stalled mailbox. Thread-safe.
     boolean tryScheduleTick() {
         return wantsTicks && isTickQueued.compareAndSet(false, true);
     }
 
-    /// Done when a drain has left nothing unanswered.
+    /// Returns a future that completes when a drain has left no request pending.
     CompletableFuture<Void> drainedFuture() {
         return drained;
     }
 
-    /// Done when, after a close, the log is left alone.
+    /// Returns a future that completes when the partition is closed and no longer accesses the log.
     CompletableFuture<Void> idleFuture() {
         return idle;
     }
@@ -137,7 +139,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
             currentProduce = null;
             return;
         }
-        // Everything else is decided on a log that holds what was decided before.
+        // Any other event must see a log that contains all batches accepted before it.
         writeAppends();
         switch (task) {
             case PartitionTask.Step(ReplicaEvent event) -> onReplicaEvent(event);
@@ -145,7 +147,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
                     result.complete(replica.report(context.clocks().monotonicMs()));
             case PartitionTask.QueryProducers(var result) -> {
                 if (truncation.isInProgress()) {
-                    result.completeExceptionally(new RejectedExecutionException("log cut"));
+                    result.completeExceptionally(
+                            new RejectedExecutionException("the log is being truncated"));
                 } else {
                     long nowMs = context.clocks().wallMs().getAsLong();
                     result.complete(log.producers().active(nowMs));
@@ -212,7 +215,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
             }
             case ReplicaEvent.Received(_, ReplicaMessage.Push push) -> currentPush = push.batches();
             default -> {
-                // Nothing that the shell has to know of.
+                // Other events concern only the state machine.
             }
         }
         step(event);
@@ -232,7 +235,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         resumeLookups();
         pushStreams.pump(view, justAppended);
         justAppended = null;
-        // Behind the pushes: what a follower does with them takes longer than a flush here.
+        // Flush after pushing, because replication takes longer than the local flush.
         if (!closed && !truncation.isInProgress() && flusher.tryAcquireSlot()) {
             beginFlush();
         }
@@ -256,7 +259,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         LOG.atError()
                 .addKeyValue("partition", log.partition())
                 .setCause(failure)
-                .log("A rule of the partition was broken; it goes offline");
+                .log("Taking the replica offline after an internal error");
         try {
             var reason = "internal error: " + failure.getMessage();
             appends.clear();
@@ -272,14 +275,15 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
                 currentProduce.complete(new ProduceOutcome.LogDirOffline(reason, false));
             }
             currentProduce = null;
-            // A flush that ran during the cut that broke the rule would stay under way for ever.
+            // Otherwise a flush that finished during the failed truncation would count as running
+            // forever.
             completeFlush();
             cleanup.cancel();
         } catch (RuntimeException e) {
             LOG.atError()
                     .addKeyValue("partition", log.partition())
                     .setCause(e)
-                    .log("A partition could not be taken offline in order");
+                    .log("Failed to take the replica offline cleanly");
         }
     }
 
@@ -294,7 +298,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         try {
             lookup.run();
         } catch (RuntimeException e) {
-            LOG.error("An offset listener of {} failed", log.partition(), e);
+            LOG.error(
+                    "A list-offsets listener of partition {} threw an exception",
+                    log.partition(),
+                    e);
         }
     }
 
@@ -342,7 +349,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         }
     }
 
-    /// A leader decides what goes; a follower does away with what its leader no longer has.
+    /// Runs retention and compaction. Only the leader advances the log start offset; a follower
+    /// deletes the segments below the leader's.
     private void clean() {
         if (closed || truncation.isInProgress()) {
             return;
@@ -356,8 +364,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         if (expiryMs.isPresent() && log.sealForCompaction(expiryMs.getAsLong())) {
             flusher.markNeeded();
         }
-        // Who is in sync has every deletion below the high watermark, and keeps it while it is
-        // away.
+        // An in-sync replica has every tombstone below the high watermark, and keeps it if it later
+        // leaves the ISR.
         var allInSync = state.isr().containsAll(state.replicas());
         if (cleanup.maybeStart(
                 state.deletedEndOffset(),
@@ -387,9 +395,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
             LOG.atWarn()
                     .addKeyValue("partition", log.partition())
                     .log(
-                            "Node {} leads and lacks the records from {} to {}, which were"
-                                    + " committed: its disk may be an older copy. They are kept"
-                                    + " here, and this replica follows it no further",
+                            "Leader node {} lacks the committed records at offsets [{}, {}); its"
+                                + " disk may have been restored from an older copy. This replica"
+                                + " keeps the records and has stopped replicating from it",
                             report.leaderId(),
                             report.leaderEnd(),
                             report.highWatermark());
@@ -401,8 +409,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         LOG.atError()
                 .addKeyValue("partition", log.partition())
                 .log(
-                        "Records {} to {} were committed and are gone here, after an election in"
-                                + " which nobody was known to have them",
+                        "Truncated committed records at offsets [{}, {}) after an unclean leader"
+                                + " election; they are lost on this replica",
                         report.logEnd(),
                         report.highWatermark());
         context.onCommittedTruncation().run();
@@ -463,17 +471,20 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     }
 
     private ReplicaEvent toFailedEvent(LogException failure) {
-        // A failed disk has said so, once for all its partitions.
+        // A disk failure has already been logged once for all partitions of the directory.
         LOG.atLevel(failure instanceof LogException.DiskFailedException ? Level.DEBUG : Level.ERROR)
                 .addKeyValue("partition", log.partition())
-                .log("Nothing more is acknowledged: {}", failure.getMessage());
+                .log(
+                        "The replica stops acknowledging writes because its log failed: {}",
+                        failure.getMessage());
         context.onLogFailure().accept(failure);
         return new ReplicaEvent.Failed(failure.getMessage() + "", true);
     }
 
     private void beginFlush() {
         try {
-            // A log that is being cut is not the turn's; the replica asks again when it is done.
+            // A truncation has exclusive use of the log. The state machine requests the flush again
+            // afterwards.
             flusher.begin(
                     () ->
                             closed || truncation.isInProgress()
@@ -497,7 +508,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
             return switch (log.complete(ticket)) {
                 case FlushResult.Durable(long durableEndOffset) ->
                         new ReplicaEvent.FlushDone(durableEndOffset);
-                // It proves no more than was proved before.
+                // A superseded flush does not advance the durable end offset.
                 case FlushResult.Superseded _ -> new ReplicaEvent.FlushDone(log.durableEndOffset());
                 case FlushResult.Rejected(var cause) -> {
                     yield new ReplicaEvent.FlushRejected(
@@ -544,15 +555,15 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         mailbox().post(task);
     }
 
-    /// Somebody waits for this acknowledgement: the thread that waited for the disk goes on with
-    /// it.
+    /// Processes the result on the flush thread, without a handoff, because a producer is waiting
+    /// for the acknowledgement.
     private void onFlushEnded(PartitionTask task) {
         mailbox().postInline(task);
     }
 
     private Mailbox<PartitionTask> mailbox() {
         if (ownMailbox == null) {
-            throw new IllegalStateException("not connected");
+            throw new IllegalStateException("the mailbox has not been set");
         }
         return ownMailbox;
     }

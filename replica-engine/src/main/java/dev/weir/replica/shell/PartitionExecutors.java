@@ -7,16 +7,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/// Who runs what a partition cannot do where it was called. None of them is ever interrupted while
-/// it may touch a file.
+/// The executors on which partitions run work that cannot run on the calling thread. Their threads
+/// must never be interrupted while they may access a file.
 ///
-/// @param workers takes the turns that no event loop takes
-/// @param readers runs reads that may wait for the disk, for consumers and for followers; bounded,
-///   refuses with `RejectedExecutionException`
-/// @param blockingIo runs truncations and resets, which wait until they are durable; at most one of
-///   a partition at a time, never refuses
-/// @param compactionScheduler compacts logs
-/// @param delayed runs what is tried again after a moment; it must be short
+/// @param workers drains the mailboxes that no event loop drains inline
+/// @param readers runs reads that may block on the disk, for consumers and followers; bounded, and
+///   throws `RejectedExecutionException` when full
+/// @param blockingIo runs truncations and resets, which block until they are durable; gets at most
+///   one per partition at a time and must never reject a task
+/// @param compactionScheduler runs log compaction
+/// @param delayed runs retries after a short delay; the tasks must be brief
 public record PartitionExecutors(
         Executor workers,
         Executor readers,
@@ -26,7 +26,7 @@ public record PartitionExecutors(
 
     private static final long RETRY_DELAY_MS = 500;
 
-    /// With a timer that the whole process shares.
+    /// Creates executors that delay retries with the JVM's shared timer.
     public PartitionExecutors(
             Executor workers,
             Executor readers,

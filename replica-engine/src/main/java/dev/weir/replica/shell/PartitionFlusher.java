@@ -8,9 +8,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// A partition's one flush, from the wish to its end.
+/// Runs one partition's log flushes, at most one at a time. Tracks whether a flush is needed,
+/// obtains a slot from the [FlushScheduler], and starts the flush.
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox.
 final class PartitionFlusher implements FlushScheduler.Client {
 
     private enum State {
@@ -25,9 +26,9 @@ final class PartitionFlusher implements FlushScheduler.Client {
     private State state = State.NONE;
     private boolean isRequested;
 
-    /// @param mailbox takes what comes back to the partition
-    /// @param onFlushEnded takes the end of a flush, and may take the turn on the thread that
-    ///   brings it
+    /// @param mailbox submits tasks to the partition's mailbox
+    /// @param onFlushEnded submits the result of a flush, and may drain the mailbox on the calling
+    ///   thread
     PartitionFlusher(
             FlushScheduler scheduler,
             Consumer<PartitionTask> mailbox,
@@ -37,19 +38,20 @@ final class PartitionFlusher implements FlushScheduler.Client {
         this.onFlushEnded = onFlushEnded;
     }
 
-    /// A flush is wanted that covers what is appended now.
+    /// Requests a flush of everything that is appended now.
     void markNeeded() {
         isRequested = true;
     }
 
-    /// Whether none is wanted in line or running.
+    /// Returns whether no flush is queued or running.
     boolean isIdle() {
         return state == State.NONE;
     }
 
-    /// Stands in line, if a flush is wanted and none is under way.
+    /// Requests a slot if a flush is needed and none is queued or running.
     ///
-    /// @return whether it is this partition's turn to begin at once
+    /// @return whether the slot was granted immediately, in which case the caller must call
+    ///   [#begin]
     boolean tryAcquireSlot() {
         if (!isRequested || state != State.NONE) {
             return false;
@@ -64,9 +66,9 @@ final class PartitionFlusher implements FlushScheduler.Client {
         mailbox.accept(new PartitionTask.FlushSlot());
     }
 
-    /// Uses the slot, or gives it back.
+    /// Starts a flush with the granted slot, or releases the slot if there is nothing to flush.
     ///
-    /// @param begin the log's
+    /// @param begin prepares the log's flush, or returns empty if there is none
     void begin(Supplier<Optional<FlushTicket>> begin) {
         var started = false;
         isRequested = false;
@@ -92,7 +94,7 @@ final class PartitionFlusher implements FlushScheduler.Client {
         }
     }
 
-    /// It has run. What was asked for meanwhile it did not cover.
+    /// Records that the flush has finished. It does not cover requests made while it ran.
     void onCompleted() {
         state = State.NONE;
     }

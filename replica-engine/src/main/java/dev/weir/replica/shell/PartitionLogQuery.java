@@ -9,9 +9,10 @@ import dev.weir.replica.core.LogResetPoint;
 
 import java.nio.ByteBuffer;
 
-/// A log's answers to its replica's questions.
+/// Adapts a [PartitionLog] to the read-only [LogQuery] interface that the replica state machine
+/// uses.
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox.
 record PartitionLogQuery(PartitionLog log) implements LogQuery {
 
     @Override

@@ -26,16 +26,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// The reading half of a partition: works on the published view and on the log's own thread-safe
-/// reads, and goes through the mailbox only to wait.
+/// Serves fetch and list-offsets requests for one partition. Uses the published state snapshot and
+/// the log's thread-safe reads, so a fetch goes through the partition's mailbox only if it has to
+/// wait for records.
 ///
-/// **Threading:** any thread. What may wait for the disk runs on the readers.
+/// Thread-safe. Reads that may block on the disk run on the reader pool.
 final class PartitionReader {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionReader.class);
 
-    /// How often a fetch looks again for what is damaged here and nobody else gave out, with a
-    /// pause between: another replica may be starting just now.
+    /// The maximum number of attempts to read a corrupt batch from other replicas. There is a delay
+    /// between attempts, because a replica may just be starting.
     private static final int MAX_CORRUPT_READ_ATTEMPTS = 20;
 
     private final PartitionLog log;
@@ -46,17 +47,17 @@ final class PartitionReader {
     private final RepairSource repairSource;
     private final Consumer<LogException> onCorruption;
 
-    /// Where a fetch waits.
+    /// Delays fetches until records are committed.
     interface FetchParker {
 
-        /// Lets it wait.
+        /// Delays a fetch.
         ///
-        /// @return `false` if there is no room
+        /// @return `false` if the partition's queue is full
         boolean park(QueuedFetch fetch);
     }
 
-    /// @param repairSource serve what is damaged here
-    /// @param onCorruption told of it
+    /// @param repairSource reads from other replicas the batches that are corrupt here
+    /// @param onCorruption called when a read finds corruption
     PartitionReader(
             PartitionLog log,
             PartitionExecutors threads,
@@ -73,7 +74,7 @@ final class PartitionReader {
         this.onCorruption = onCorruption;
     }
 
-    /// Answers a fetch, or parks it.
+    /// Completes a fetch, or delays it until records are committed.
     void fetch(QueuedFetch fetch) {
         if (fetch.isDone()) {
             return;
@@ -93,7 +94,7 @@ final class PartitionReader {
         }
     }
 
-    /// Carries out what was decided about a fetch.
+    /// Reads, delays or fails a fetch, according to `decision`.
     void applyDecision(QueuedFetch fetch, ReplicaStateSnapshot state, FetchDecision decision) {
         var command = fetch.command();
         switch (decision) {
@@ -114,7 +115,7 @@ final class PartitionReader {
             case FetchDecision.Rejected(var hint) ->
                     fetch.complete(new FetchOutcome.Rejected(hint));
             case FetchDecision.Overloaded _ ->
-                    fetch.complete(new FetchOutcome.Overloaded("waiting fetches"));
+                    fetch.complete(new FetchOutcome.Overloaded("delayed fetches"));
             case FetchDecision.Offline(String reason) ->
                     fetch.complete(new FetchOutcome.LogDirOffline(reason));
             case FetchDecision.Closed _ -> fetch.complete(new FetchOutcome.Closed());
@@ -125,7 +126,7 @@ final class PartitionReader {
             QueuedFetch fetch, ReplicaStateSnapshot state, long endOffset, boolean mayBlock) {
         var command = fetch.command();
         if (command.offset() < startOffset(state)) {
-            // It was deleted while the fetch waited.
+            // The offset was deleted while the fetch was waiting.
             fetch.complete(outOfRange(fetch, state));
             return;
         }
@@ -151,7 +152,7 @@ final class PartitionReader {
         }
     }
 
-    /// What is damaged here is no matter of the reader's while another replica has it.
+    /// Serves a fetch from another replica, so that local corruption does not affect the client.
     private void readFromOtherReplica(
             QueuedFetch fetch,
             ReplicaStateSnapshot state,
@@ -192,12 +193,13 @@ final class PartitionReader {
         delayedExecutor.execute(() -> runOnReaderThread(fetch, () -> fetch(fetch)));
     }
 
-    /// First offset that may be read.
+    /// Returns the first readable offset.
     private long startOffset(ReplicaStateSnapshot state) {
         return state.startOffset(log.logStartOffset());
     }
 
-    /// Only who leads knows what is out of range; a follower's log may have been begun anew.
+    /// Only the leader may report an offset as out of range, because a follower's log may have been
+    /// reset.
     private FetchOutcome outOfRange(QueuedFetch fetch, ReplicaStateSnapshot state) {
         if (state.role() instanceof ReplicaRole.Follower) {
             return new FetchOutcome.Rejected(state.leaderHint());
@@ -222,7 +224,7 @@ final class PartitionReader {
                         }
                     });
         } catch (RejectedExecutionException _) {
-            fetch.complete(new FetchOutcome.Overloaded("cold reads"));
+            fetch.complete(new FetchOutcome.Overloaded("disk read queue"));
         }
     }
 
@@ -246,11 +248,14 @@ final class PartitionReader {
         };
     }
 
-    /// Who reads hears no name of a file; the node's log has it.
+    /// Logs the full error, which names the file, and returns `reason`, which is safe to send to
+    /// the client.
     private String logCorruption(RuntimeException corruption, String reason) {
         LOG.atError()
                 .addKeyValue("partition", log.partition())
-                .log("A stored batch is damaged and not served: {}", corruption.getMessage());
+                .log(
+                        "Cannot serve a stored batch because it is corrupt: {}",
+                        corruption.getMessage());
         return reason;
     }
 
@@ -258,10 +263,10 @@ final class PartitionReader {
         LOG.atError()
                 .addKeyValue("partition", log.partition())
                 .setCause(error)
-                .log("A read failed");
+                .log("Failed to read the log because of an internal error");
     }
 
-    /// Answers a question for an offset.
+    /// Serves a list-offsets request.
     void listOffsets(OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener) {
         var state = view.get();
         switch (state.checkOffsetQuery(leaderEpoch)) {
@@ -303,13 +308,14 @@ final class PartitionReader {
         }
     }
 
-    /// An epoch that is this leader's, or was another's, and of which no record is left, ends where
-    /// the log does: nobody has read more of it.
+    /// Returns the end offset of a leader epoch. If the log has no later epoch, that is the log end
+    /// offset, beyond which no client can have read.
     private ListOffsetsOutcome endOfEpoch(int epoch, ReplicaStateSnapshot state) {
         if (epoch > state.role().leaderEpoch()) {
             return new ListOffsetsOutcome.Unknown();
         }
-        // In this order: an epoch that begins meanwhile only makes the answer more exact.
+        // Read the end offset first. An epoch that starts between the two reads then only makes the
+        // result more precise.
         var endOffset = log.logEndOffset();
         var epochs = log.epochs();
         var end =
@@ -331,7 +337,7 @@ final class PartitionReader {
         try {
             readers.execute(() -> listener.onOutcome(runSearch(state, search)));
         } catch (RejectedExecutionException _) {
-            listener.onOutcome(new ListOffsetsOutcome.Overloaded("cold reads"));
+            listener.onOutcome(new ListOffsetsOutcome.Overloaded("disk read queue"));
         }
     }
 
@@ -369,7 +375,7 @@ final class PartitionReader {
                 state.highWatermark());
     }
 
-    /// Whether a view belongs to a replica that leads and takes produces.
+    /// Returns whether the replica is the leader and accepts produce requests.
     static boolean isLeading(ReplicaStateSnapshot view) {
         return view.role() instanceof ReplicaRole.Leader && !view.closed();
     }

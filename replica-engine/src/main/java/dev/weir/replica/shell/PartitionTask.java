@@ -12,38 +12,39 @@ import dev.weir.replica.core.ReplicaReport;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// What lies in a partition's mailbox.
+/// A message in a partition's mailbox: an event for the replica state machine, a query, or the
+/// result of background work.
 sealed interface PartitionTask {
 
-    /// For the replica to decide about.
+    /// An event for the replica state machine.
     record Step(ReplicaEvent event) implements PartitionTask {}
 
-    /// Somebody asks what the replica knows.
+    /// Requests a diagnostic report.
     ///
-    /// @param result completed in the turn: what hangs on it goes on elsewhere
+    /// @param result completed on the mailbox thread, so dependent work must run elsewhere
     record QueryReport(CompletableFuture<ReplicaReport> result) implements PartitionTask {}
 
-    /// Somebody asks who writes here.
+    /// Requests the partition's active producers.
     ///
-    /// @param result completed in the turn, as that of a [QueryReport]
+    /// @param result completed on the mailbox thread, as for [QueryReport]
     record QueryProducers(CompletableFuture<List<ActiveProducer>> result)
             implements PartitionTask {}
 
-    /// The metadata says something new of the partition.
+    /// Applies new metadata for the partition.
     ///
     /// @param config the log's settings
     record ApplyImage(LogConfig config, ReplicaEvent.ImageChanged image) implements PartitionTask {}
 
-    /// What the topic does not keep any more may go.
+    /// Runs retention and compaction.
     record Clean() implements PartitionTask {}
 
-    /// The log start was written down, or not.
+    /// The write of the log start checkpoint has finished, successfully or not.
     record LogStartCheckpointed(LogStartCheckpoint checkpoint) implements PartitionTask {}
 
-    /// A piece of a pass over the log is done.
+    /// A compaction step has finished.
     record CompactionStepDone() implements PartitionTask {}
 
-    /// The cleaner, which was busy, has time for this log.
+    /// The log was granted the compaction permit that it was waiting for.
     record CompactionSlot() implements PartitionTask {}
 
     /// Delays an offset lookup for a pending flush; see [dev.weir.replica.core.FlushWaiters].
@@ -52,30 +53,31 @@ sealed interface PartitionTask {
     /// @param lookup runs exactly once, in a turn
     record AwaitFlush(long endOffset, Runnable lookup) implements PartitionTask {}
 
-    /// A flush slot is this partition's.
+    /// The partition was granted a flush slot.
     record FlushSlot() implements PartitionTask {}
 
-    /// A flush has run.
+    /// A flush has finished, successfully or not.
     record FlushCompleted(FlushTicket ticket) implements PartitionTask {}
 
     /// A truncation or reset is durable.
     record TruncationDone(ReplicaEvent outcome) implements PartitionTask {}
 
-    /// A truncation or reset ended early.
+    /// A truncation or reset failed.
     record TruncationFailed(RuntimeException failure) implements PartitionTask {}
 
-    /// A feed may go on.
+    /// A push stream may resume.
     ///
-    /// @param linkWritable the link admits pushes again; otherwise it is only the feed's turn again
+    /// @param linkWritable `true` if the link has become writable; `false` if the stream had only
+    ///   yielded to other events
     record PushResumed(FollowerPushStream stream, boolean linkWritable) implements PartitionTask {}
 
-    /// A feed's cold read is done.
+    /// A push stream's disk read has completed.
     record PushReadDone(FollowerPushStream stream, ReadResult result) implements PartitionTask {}
 
-    /// A feed's cold read failed.
+    /// A push stream's disk read failed.
     record PushReadFailed(FollowerPushStream stream, RuntimeException failure)
             implements PartitionTask {}
 
-    /// A feed cannot go on.
+    /// A push stream cannot continue.
     record PushEnded(FollowerPushStream stream) implements PartitionTask {}
 }

@@ -14,9 +14,10 @@ import org.slf4j.LoggerFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One fetch on its way, until it is answered or withdrawn, whichever comes first.
+/// An in-flight fetch request and its listener. It is either completed or cancelled, whichever
+/// happens first.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class QueuedFetch implements FetchTicket, PendingFetch {
 
     private static final Logger LOG = LoggerFactory.getLogger(QueuedFetch.class);
@@ -27,7 +28,7 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
     private final AtomicBoolean done = new AtomicBoolean();
     private final AtomicInteger corruptReads = new AtomicInteger();
 
-    /// @param onCancel takes it out of where it is parked; given this fetch
+    /// @param onCancel removes the given fetch from the delayed fetches
     QueuedFetch(
             FetchParams command,
             FetchListener listener,
@@ -41,7 +42,7 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
         return command;
     }
 
-    /// How often it has met damage, this time included.
+    /// Counts a read that hit corruption and returns the total, including this one.
     int recordCorruptRead() {
         return corruptReads.incrementAndGet();
     }
@@ -59,7 +60,8 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
         return true;
     }
 
-    /// Answers, unless it was withdrawn; then what it holds is given back.
+    /// Passes the outcome to the listener. If the fetch was cancelled, releases the outcome's data
+    /// instead.
     void complete(FetchOutcome outcome) {
         if (!done.compareAndSet(false, true)) {
             releaseSlice(outcome);
@@ -68,7 +70,7 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
         try {
             listener.onOutcome(outcome);
         } catch (RuntimeException e) {
-            LOG.error("A fetch listener failed", e);
+            LOG.error("A fetch listener threw an exception", e);
         }
     }
 

@@ -15,15 +15,16 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 
-/// One produce on its way: the bytes until they are appended, the listener until it is answered.
+/// An in-flight produce request. Holds the batch until it is appended, and the listener until the
+/// request completes.
 ///
-/// **Threading:** the partition's turn.
+/// Not thread-safe: confined to the partition's mailbox once queued.
 final class QueuedProduce implements ProduceTicket {
 
     private static final Logger LOG = LoggerFactory.getLogger(QueuedProduce.class);
 
-    // Left once the bytes are given back: a produce may wait long for its answer, and its bytes are
-    // no longer counted then.
+    // Cleared on release, because the request may wait long for its response and the buffer no
+    // longer counts against the memory budget.
     private @Nullable ByteBuffer batch;
     private final ProduceListener listener;
     private boolean released;
@@ -37,7 +38,8 @@ final class QueuedProduce implements ProduceTicket {
     ByteBuffer batch() {
         var bytes = batch;
         if (bytes == null) {
-            throw new IllegalStateException("the bytes of this produce were given back");
+            throw new IllegalStateException(
+                    "the batch of this produce request has already been released");
         }
         return bytes;
     }
@@ -56,7 +58,7 @@ final class QueuedProduce implements ProduceTicket {
         return completed;
     }
 
-    /// Gives the bytes back, once.
+    /// Releases the batch's buffer. Idempotent.
     void release() {
         if (released) {
             return;
@@ -66,20 +68,21 @@ final class QueuedProduce implements ProduceTicket {
         try {
             listener.onBatchReleased();
         } catch (RuntimeException e) {
-            LOG.error("A produce listener failed", e);
+            LOG.error("A produce listener threw an exception", e);
         }
     }
 
-    /// Answers, once, and gives the bytes back if nobody needed them.
+    /// Passes the outcome to the listener, and then releases the buffer if it is still held. Must
+    /// be called only once.
     void complete(ProduceOutcome outcome) {
         if (completed) {
-            throw new IllegalStateException("a produce was answered twice");
+            throw new IllegalStateException("a produce request was completed twice");
         }
         completed = true;
         try {
             listener.onOutcome(outcome);
         } catch (RuntimeException e) {
-            LOG.error("A produce listener failed", e);
+            LOG.error("A produce listener threw an exception", e);
         }
         release();
     }

@@ -5,11 +5,12 @@ import dev.weir.log.LogSlice;
 
 import java.nio.ByteBuffer;
 
-/// Batches that came from another replica. Their memory is nobody's to give back.
+/// A log slice of batches that were read from another replica. Its buffer is garbage-collected, so
+/// releasing it has no effect.
 ///
-/// @param batches whole, from index 0 to the limit
-/// @param baseOffset of the first one
-/// @param nextOffset after the last one
+/// @param batches whole batches, from index 0 to the limit
+/// @param baseOffset the base offset of the first batch
+/// @param nextOffset the offset after the last batch
 record RemoteLogSlice(ByteBuffer batches, long baseOffset, long nextOffset) implements LogSlice {
 
     @Override

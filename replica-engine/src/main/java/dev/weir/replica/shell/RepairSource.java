@@ -17,9 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/// What other replicas in sync have of a partition, for batches that are damaged here.
+/// Reads batches from a partition's other in-sync replicas, to serve or repair data that is corrupt
+/// on this node.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class RepairSource implements LogScrub.RepairReader {
 
     private final TopicIdPartition partition;
@@ -33,12 +34,13 @@ final class RepairSource implements LogScrub.RepairReader {
         this.view = view;
     }
 
-    /// Whether somebody else is in sync.
+    /// Returns whether the ISR contains another replica.
     boolean hasOtherReplicas() {
         return !candidateReplicas().isEmpty();
     }
 
-    /// The leader first: it knows most.
+    /// Returns the other in-sync replicas. The leader comes first, because it is the most up to
+    /// date.
     private ArrayDeque<Integer> candidateReplicas() {
         var state = view.get();
         var candidates = new ArrayDeque<>(state.isr());
@@ -49,10 +51,10 @@ final class RepairSource implements LogScrub.RepairReader {
         return candidates;
     }
 
-    /// Reads what may be read from the batch on that has an offset.
+    /// Reads committed batches, starting with the one that contains `offset`.
     ///
-    /// @param endOffset exclusive; no batch that reaches above it
-    /// @return fails if nobody gives it out now
+    /// @param endOffset the exclusive limit; no returned batch extends beyond it
+    /// @return a future that fails if no replica can serve the batches now
     CompletableFuture<LogSlice> read(long offset, int maxBytes, long endOffset) {
         return readFromNext(candidateReplicas(), offset, maxBytes, endOffset);
     }
@@ -62,7 +64,8 @@ final class RepairSource implements LogScrub.RepairReader {
         var next = candidates.poll();
         if (next == null) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException("no replica in sync gives out offset " + offset));
+                    new IllegalStateException(
+                            "no other in-sync replica could serve offset " + offset));
         }
         return links.readFromReplica(next, partition, offset, maxBytes)
                 .thenApply(batches -> validate(batches, offset, endOffset))
@@ -84,12 +87,13 @@ final class RepairSource implements LogScrub.RepairReader {
             end += batch.sizeBytes();
         }
         if (nextOffset <= offset) {
-            throw new IllegalStateException("not what was asked for: offset " + offset);
+            throw new IllegalStateException(
+                    "the replica's response has no valid batch for offset " + offset);
         }
         return new RemoteLogSlice(batches.slice(0, end), baseOffset, nextOffset);
     }
 
-    /// Waits.
+    /// Blocks until a replica has returned the batches or all have failed.
     @Override
     public Optional<ByteBuffer> read(long offset, int maxBytes) {
         try {

@@ -12,11 +12,12 @@ import org.slf4j.LoggerFactory;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// What a partition's log loses from its start, in steps: the start rises, it is written down off
-/// the turn, and then the files below it go, a few a turn. What is interrupted goes on at the next
-/// look.
+/// Applies retention to one partition's log. Advances the log start offset, checkpoints it in the
+/// background, and then deletes the segments below it, a few at a time. Interrupted work resumes at
+/// the next check.
 ///
-/// **Threading:** the partition's turn; the start is written down on a thread of the directory's.
+/// Not thread-safe: confined to the partition's mailbox. Only the checkpoint is written on another
+/// thread.
 final class RetentionEnforcer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetentionEnforcer.class);
@@ -27,7 +28,7 @@ final class RetentionEnforcer {
     private boolean isWriting;
     private boolean isCancelled;
 
-    /// Was written, and the log has not heard of it.
+    /// A finished checkpoint write whose result has not been applied to the log yet.
     private @Nullable LogStartCheckpoint completedCheckpoint;
 
     RetentionEnforcer(PartitionLog log, Executor executor, Consumer<PartitionTask> mailbox) {
@@ -36,7 +37,7 @@ final class RetentionEnforcer {
         this.mailbox = mailbox;
     }
 
-    /// Whether a thread writes to the log's directory.
+    /// Returns whether a checkpoint is being written.
     boolean isRunning() {
         return isWriting;
     }
@@ -45,11 +46,12 @@ final class RetentionEnforcer {
         isCancelled = true;
     }
 
-    /// Shows no more of the log than its topic keeps.
+    /// Advances the log start offset according to the topic's retention settings and requested
+    /// deletions.
     ///
-    /// @param deletedEnd exclusive end of what somebody had deleted
-    /// @param removableEnd exclusive: what lies above it stays in any case
-    /// @return whether the log begins later now
+    /// @param deletedEnd the end of the records deleted on request, exclusive
+    /// @param removableEnd the exclusive limit; records at or above it are always kept
+    /// @return whether the log start offset advanced
     boolean advanceLogStart(long deletedEnd, long removableEnd, long wallMs) {
         long before = log.logStartOffset();
         long start = log.retentionStartOffset(deletedEnd, removableEnd, wallMs);
@@ -58,20 +60,21 @@ final class RetentionEnforcer {
         }
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
-                .log("Retention: records {} to {} go", before, start);
+                .log("Retention is advancing the log start offset from {} to {}", before, start);
         log.advanceLogStart(start);
         return true;
     }
 
-    /// The start was written down, or not.
+    /// Records that the checkpoint write has finished, successfully or not.
     void onLogStartCheckpointed(LogStartCheckpoint start) {
         isWriting = false;
         completedCheckpoint = start;
     }
 
-    /// Removes what lies below the start, as far as that is possible now.
+    /// Checkpoints the log start offset if necessary, and deletes segments below the checkpointed
+    /// offset.
     ///
-    /// @throws LogException the log failed
+    /// @throws LogException if the log fails
     void resume() {
         var done = completedCheckpoint;
         completedCheckpoint = null;

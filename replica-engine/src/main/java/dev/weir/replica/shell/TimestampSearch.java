@@ -9,21 +9,22 @@ import dev.weir.record.RecordReader;
 
 import java.util.Optional;
 
-/// Finds records by their timestamps.
+/// Looks up offsets by record timestamp within a range of a log, for list-offsets requests.
 ///
-/// **Threading:** any thread that may wait for the disk.
+/// Thread-safe. Blocks on the disk.
 ///
-/// @param startOffset records below it are not looked at
-/// @param endOffset exclusive; records from it on are not looked at
+/// @param startOffset the start of the range, inclusive
+/// @param endOffset the end of the range, exclusive
 record TimestampSearch(PartitionLog log, long startOffset, long endOffset) {
 
-    /// A record that was found.
+    /// The offset and timestamp of a matching record.
     record Hit(long offset, long timestampMs) {}
 
-    /// The first record at or after a time.
+    /// Returns the first record whose timestamp is at least `timestampMs`, or empty if there is
+    /// none.
     ///
     /// @throws dev.weir.log.LogException if the log cannot be read
-    /// @throws dev.weir.record.RecordFormatException if a batch cannot
+    /// @throws dev.weir.record.RecordFormatException if a batch cannot be decoded
     Optional<Hit> firstAtOrAfter(long timestampMs) {
         var from = startOffset;
         while (true) {
@@ -40,7 +41,7 @@ record TimestampSearch(PartitionLog log, long startOffset, long endOffset) {
                         return Optional.of(new Hit(next.offset(), next.timestampMs()));
                     }
                 }
-                // What the batch owes its time to is not there any more.
+                // The record that gave the batch its maximum timestamp has been removed.
                 from = slice.nextOffset();
             } finally {
                 slice.release();
@@ -48,13 +49,14 @@ record TimestampSearch(PartitionLog log, long startOffset, long endOffset) {
         }
     }
 
-    /// The record with the largest timestamp, the first of several. Throws as [#firstAtOrAfter].
+    /// Returns the first record with the largest timestamp. Throws the same exceptions as
+    /// [#firstAtOrAfter].
     Optional<Hit> maxTimestamp() {
         var best = Optional.<Hit>empty();
         long low = -1;
         long high = log.segments().stream().mapToLong(SegmentInfo::maxTimestampMs).max().orElse(-1);
-        // Most often the first look finds it. The segments' times may be those of records that are
-        // not committed yet, or gone: then the halves between what is there and what is not.
+        // The first probe usually succeeds. But a segment's maximum timestamp may belong to an
+        // uncommitted or removed record, in which case this becomes a binary search.
         long probeMs = high;
         while (low < high) {
             var hit = firstAtOrAfter(probeMs);

@@ -17,22 +17,25 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// A truncation or reset of a partition's log, off the turn, because it waits for the disk. While
-/// one is under way the log is its alone: no turn appends, flushes or configures.
+/// Truncates or resets a partition's log on a background thread, because the operation blocks on
+/// the disk. It has exclusive use of the log meanwhile: the partition does not append to, flush or
+/// reconfigure it.
 ///
-/// **Threading:** the partition's turn; the cut itself on a thread of the directory's.
+/// Not thread-safe: confined to the partition's mailbox. Only the operation itself runs on another
+/// thread.
 final class TruncationTask {
 
     private static final Logger LOG = LoggerFactory.getLogger(TruncationTask.class);
 
-    /// Between two attempts of what found no room.
+    /// The delay before retrying an operation that failed for lack of disk space or other
+    /// resources.
     private static final long RETRY_MS = 1_000;
 
     private final PartitionLog log;
     private final Executor executor;
     private final Consumer<PartitionTask> mailbox;
 
-    /// What is under way, or waits for room to be tried again.
+    /// The operation that is running or waiting to be retried.
     private @Nullable Supplier<ReplicaEvent> operation;
 
     private boolean isAwaitingRetry;
@@ -44,29 +47,31 @@ final class TruncationTask {
         this.mailbox = mailbox;
     }
 
-    /// Whether the log is not the turn's.
+    /// Returns whether an operation has exclusive use of the log.
     boolean isInProgress() {
         return operation != null;
     }
 
-    /// Whether nothing touches the log now, although the cut is not done.
+    /// Returns whether the operation is waiting to be retried, and so is not accessing the log now.
     boolean isAwaitingRetry() {
         return isAwaitingRetry;
     }
 
-    /// Cuts at an offset.
+    /// Starts truncating the log to `offset`.
     void truncate(long offset) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
-                .log("Truncating from {} to {}", log.logEndOffset(), offset);
+                .log("Truncating the log from end offset {} to {}", log.logEndOffset(), offset);
         begin(() -> new ReplicaEvent.Truncated(log.truncateTo(offset)));
     }
 
-    /// Begins anew with a leader's state.
+    /// Starts resetting the log to the leader's log start offset and state.
     void reset(ReplicaMessage.Reset reset) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
-                .log("Beginning anew at the leader's log start {}", reset.logStart());
+                .log(
+                        "Discarding the log and restarting it at the leader's log start offset {}",
+                        reset.logStart());
         begin(
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
@@ -76,7 +81,8 @@ final class TruncationTask {
                 });
     }
 
-    /// Whether a reset's state can be read and belongs to its log start.
+    /// Returns whether the state in a reset message can be decoded and matches its log start
+    /// offset.
     static boolean isValid(ReplicaMessage.Reset reset) {
         try {
             var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
@@ -95,7 +101,7 @@ final class TruncationTask {
 
     private void begin(Supplier<ReplicaEvent> work) {
         if (operation != null) {
-            throw new IllegalStateException("two cuts of one log at a time");
+            throw new IllegalStateException("a truncation of this log is already in progress");
         }
         operation = work;
         run(work);
@@ -114,20 +120,20 @@ final class TruncationTask {
                 });
     }
 
-    /// It is done: the log is the turn's again.
+    /// Records that the operation has completed, which ends its exclusive use of the log.
     void onCompleted() {
         operation = null;
     }
 
-    /// It ended early.
+    /// Records that the operation failed.
     ///
-    /// @return whether it is given up; otherwise it is tried again
+    /// @return `true` if it is abandoned; `false` if it will be retried
     boolean onFailed(RuntimeException failure, long nowMs) {
         if (failure instanceof LogException.DiskFullException
                 || failure instanceof LogException.ResourcesExhaustedException) {
             LOG.atWarn()
                     .addKeyValue("partition", log.partition())
-                    .log("A truncation is tried again: {}", failure.getMessage());
+                    .log("Failed to truncate the log; retrying: {}", failure.getMessage());
             isAwaitingRetry = true;
             retryAtMs = nowMs + RETRY_MS;
             return false;
@@ -136,7 +142,7 @@ final class TruncationTask {
         return true;
     }
 
-    /// Time passed: what found no room is tried again.
+    /// Retries the operation if its delay has elapsed.
     void tick(long nowMs) {
         var work = operation;
         if (isAwaitingRetry && nowMs >= retryAtMs && work != null) {

@@ -23,17 +23,17 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// All data directories of a node. The main one, `data.dir`, has to be there; of the further ones,
-/// `data.extra.dirs`, each is opened, fails and is recovered by itself.
+/// Opens and manages all data directories of a node. The main directory (`data.dir`) is required.
+/// Each extra directory (`data.extra.dirs`) is opened, fails and recovers independently.
 ///
-/// **Threading:** as [DataDirectory].
+/// Thread-safe, with the same restrictions as [DataDirectory].
 public final class DataDirectories implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectories.class);
 
     private final DataDirectory main;
 
-    /// With the main one, which is the first.
+    /// The open directories, the main one first.
     private final List<DataDirectory> directories;
 
     private final ExtraDirectoryLoader.OfflineDirectories offline;
@@ -75,12 +75,14 @@ public final class DataDirectories implements AutoCloseable {
         return registries;
     }
 
-    /// Opens them.
+    /// Opens the main directory and the extra ones. An extra directory that cannot be opened is
+    /// left offline.
     ///
-    /// @param config of the main one; the further ones share its budgets
-    /// @param extraDirs the further ones
-    /// @throws StorageException the main one is not formatted or not this node's
-    /// @throws LogException the main one cannot be used
+    /// @param config the main directory's configuration; its resource budgets are divided among all
+    ///   directories
+    /// @param extraDirs the paths of the extra directories
+    /// @throws StorageException if the main directory is not formatted or belongs to another node
+    /// @throws LogException if the main directory cannot be used
     public static DataDirectories open(
             DataDirectoryConfig config,
             List<Path> extraDirs,
@@ -124,13 +126,13 @@ public final class DataDirectories implements AutoCloseable {
         }
     }
 
-    /// What the registration reports.
+    /// Returns the state that the node reports when it registers with the controller.
     public NodeStorageStartupState startupState() {
         return startupState;
     }
 
-    /// The registration that reported [#startupState] is confirmed, see
-    /// [DataDirectory#onRegistered].
+    /// Records that the controller has confirmed the registration that reported [#startupState].
+    /// See [DataDirectory#onRegistered].
     public void onRegistered(long metadataOffset) {
         var extra = new TreeMap<>(offline.paths());
         directories.stream()
@@ -142,13 +144,16 @@ public final class DataDirectories implements AutoCloseable {
         try {
             known.onRegistered(extra);
         } catch (LogException e) {
-            LOG.error("The list of further directories is not written", e);
+            LOG.error(
+                    "Failed to write the log-dirs file, which lists this node's additional data"
+                            + " directories",
+                    e);
         }
         directories.forEach(directory -> directory.onRegistered(metadataOffset));
     }
 
-    /// Notes that [#partitions] reflect the image at `offset`. Strays are not removed before the
-    /// first call.
+    /// Records that [#partitions] reflect the image at `offset`. Stray partitions are not removed
+    /// before the first call.
     ///
     /// @param metadataId the id of the metadata log
     /// @param onOrphansKnown runs on a background thread whenever [#orphans] may have changed
@@ -172,27 +177,29 @@ public final class DataDirectories implements AutoCloseable {
         directories.forEach(directory -> directory.strays().deleteOrphan(id));
     }
 
-    /// The partitions of all.
+    /// Returns the partitions of all directories.
     public PartitionRegistry partitions() {
         return partitions;
     }
 
-    /// Runs turns of partitions.
+    /// Returns the worker pool that drains partition mailboxes.
     public Executor workers() {
         return main.workers();
     }
 
-    /// Whether the node's clock may decide that something is old.
+    /// Returns the monitor that decides whether the wall clock is reliable enough for time-based
+    /// deletion.
     public ClockMonitor clock() {
         return main.clock();
     }
 
-    /// Who is told of every flush that ended, in nanoseconds; must not block.
+    /// Sets the observer that receives the duration of every flush, in nanoseconds. It must not
+    /// block.
     public void observeFlushes(LongConsumer observer) {
         directories.forEach(directory -> directory.flushTimes().observe(observer));
     }
 
-    /// Age of the oldest flush under way, in milliseconds; 0 if there is none.
+    /// Returns the age of the oldest running flush in milliseconds, or 0 if there is none.
     public long oldestFlushMs() {
         return directories.stream()
                 .mapToLong(directory -> directory.flushTimes().oldestMs())
@@ -200,29 +207,29 @@ public final class DataDirectories implements AutoCloseable {
                 .orElse(0);
     }
 
-    /// Files of logs that are open now.
+    /// Returns the number of open log files.
     public int openFiles() {
         return directories.stream().mapToInt(DataDirectory::openFiles).sum();
     }
 
-    /// One for each directory that is open.
+    /// Returns the scrubber of each open directory.
     public List<LogScrubber> scrubbers() {
         return directories.stream().map(DataDirectory::scrubber).toList();
     }
 
-    /// How often a replica gave up what it knew to be committed.
+    /// Returns how many times a replica truncated records that it knew to be committed.
     public long committedTruncations() {
         return directories.stream().mapToLong(DataDirectory::committedTruncations).sum();
     }
 
-    /// Directories that failed or are not there.
+    /// Returns the number of directories that have failed or could not be opened.
     public long failedCount() {
         return (long) offline.reasons().size()
                 + offline.unknown()
                 + directories.stream().filter(DataDirectory::hasFailed).count();
     }
 
-    /// Closes all at the same time, see [DataDirectory#close].
+    /// Closes all directories in parallel. See [DataDirectory#close].
     @Override
     public void close() {
         try (var threads = Executors.newThreadPerTaskExecutor(new NamedThreadFactory("closing"))) {

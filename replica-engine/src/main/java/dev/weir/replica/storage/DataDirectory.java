@@ -42,43 +42,45 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 
-/// The node's data directory, locked and open.
+/// One open, locked data directory of a node. Owns the partitions in it, their threads, and the
+/// periodic checkpoint, retention and scrubbing tasks.
 ///
-/// Order of a start: [#open] → register with [#startupState] → [#onRegistered] → feed [#partitions]
-/// with images at least as new as the registration, the first one whole → serve. Order of a stop:
-/// refuse new work → [#close].
+/// To start, call [#open], register with the controller using [#startupState], and call
+/// [#onRegistered]. Then apply metadata to [#partitions], starting with a complete image that is at
+/// least as new as the registration, and begin serving. To stop, reject new work and call [#close].
 ///
-/// **Threading:** any thread; [#onRegistered] and [#close] once.
+/// Thread-safe. [#onRegistered] and [#close] must each be called only once.
 public final class DataDirectory implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
     private static final long TICK_MS = 50;
 
-    /// How old recovery points and high watermarks on disk may be.
+    /// The interval at which recovery points and high watermarks are checkpointed.
     private static final long CHECKPOINT_MS = 1_000;
 
     private static final long REOPEN_MS = 10_000;
 
-    /// How soon a segment is noticed that another program has deleted or replaced.
+    /// The interval of the check for segments that another process has deleted or replaced.
     private static final long FILE_CHECK_MS = 5_000;
 
     /// One check seals an overdue segment, and the next one compacts it.
     private static final long COMPACTION_LAG_CHECK_MS = 5_000;
 
-    /// How old the time on disk may be that the next start compares its clock with.
+    /// The interval at which the trusted wall-clock time is checkpointed. The next start compares
+    /// its clock with that time.
     private static final long CLOCK_CHECKPOINT_MS = TimeUnit.MINUTES.toMillis(10);
 
     private static final long STRAY_CHECK_MS = TimeUnit.MINUTES.toMillis(10);
 
-    /// What an empty directory may hold: what file systems put into their root, and what a format
-    /// leaves that did not end.
+    /// Entries that do not prevent formatting: those that file systems create in their root, and
+    /// leftovers of an interrupted format.
     private static final Set<String> IGNORED_ENTRIES =
             Set.of("lost+found", LogDirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
 
     private static final String CLOCK_CHECKPOINT_FILE = "known-time";
 
-    /// The files that a directory has beside those of its partitions.
+    /// The directory's own state files, as opposed to those of its partitions.
     private static final Set<String> OWN_FILES =
             Set.of(
                     LogDirectoryIdentity.FILE,
@@ -109,7 +111,7 @@ public final class DataDirectory implements AutoCloseable {
     private final OnDemandTask ticks;
     private final OnDemandTask checkpoints;
 
-    /// Whether the last round of checkpoints found no partition. Owned by the rounds.
+    /// Whether the last checkpoint run found no partitions. Accessed only by the checkpoint task.
     private boolean isCheckpointed;
 
     private volatile Map<TopicIdPartition, Long> highWatermarksWritten = Map.of();
@@ -124,7 +126,8 @@ public final class DataDirectory implements AutoCloseable {
         directory =
                 LogDirectory.open(
                         environment.disk(), config.path(), config.budgets(), threads.background());
-        // An error under these files tells of the disk what one under a log does.
+        // Use the directory's disk, so that an I/O error on these files fails the directory just as
+        // one on a log does.
         var disk = directory.disk();
         marker =
                 new RunningMarker(
@@ -185,7 +188,7 @@ public final class DataDirectory implements AutoCloseable {
                 new OnDemandTask(
                         threads.timer(),
                         TICK_MS,
-                        "ticks of partitions",
+                        "partition ticks",
                         () -> !partitions.isEmpty(),
                         partitions::tick);
         checkpoints =
@@ -197,15 +200,16 @@ public final class DataDirectory implements AutoCloseable {
                         this::checkpoint);
     }
 
-    /// What a directory stands on, so that a test can put something else there.
+    /// The external dependencies of a data directory, which tests can replace.
     ///
-    /// @param incarnation random, new for each start
-    /// @param ports to other nodes
+    /// @param incarnation the random id of this process, new at every start
+    /// @param ports the connections to other nodes
     public record Environment(
             Disk disk, BootId bootId, Clocks clocks, UUID incarnation, DirectoryPorts ports) {
 
-        /// Free bytes that records leave to the cluster's metadata, which halts the node below a
-        /// lower mark and without which no topic could be deleted to free space.
+        /// The free space that record data must leave for the cluster metadata. The metadata log
+        /// halts the node at a lower threshold, and without it no topic could be deleted to free
+        /// space.
         private static final long RESERVED_BYTES = 64L << 20;
 
         static Environment ofThisMachine(DirectoryPorts ports, UUID incarnation) {
@@ -223,11 +227,12 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /// Makes an empty or missing directory this node's. Durable on return.
+    /// Formats an empty or missing directory by writing this node's identity to it. Durable on
+    /// return.
     ///
-    /// @param metadata where the node's metadata are, which may be in it
-    /// @throws StorageException.AlreadyFormatted if it has an identity
-    /// @throws StorageException.NotEmpty if it holds anything else
+    /// @param metadata the node's metadata directory, which may be inside `path`
+    /// @throws StorageException.AlreadyFormatted if the directory already has an identity
+    /// @throws StorageException.NotEmpty if it contains anything else
     public static void format(Path path, Path metadata, LogDirectoryIdentity identity) {
         format(new RealDisk(), path, metadata, identity);
     }
@@ -261,10 +266,10 @@ public final class DataDirectory implements AutoCloseable {
                                                 || name.equals(file + CheckpointFile.TMP_SUFFIX));
     }
 
-    /// Reads whose directory it is, without locking it.
+    /// Reads a directory's identity without locking it.
     ///
-    /// @return empty if it is not formatted, or not even there
-    /// @throws StorageException.CorruptIdentity it cannot be told
+    /// @return empty if the directory is not formatted or does not exist
+    /// @throws StorageException.CorruptIdentity if the identity file is corrupt
     public static Optional<LogDirectoryIdentity> identityOf(Path path) {
         return switch (LogDirectoryIdentity.read(new RealDisk(), path)) {
             case LogDirectoryIdentity.ReadOutcome.Present(var identity) -> Optional.of(identity);
@@ -275,12 +280,13 @@ public final class DataDirectory implements AutoCloseable {
         };
     }
 
-    /// Locks a directory, checks that it is this node's, and reads how it was left.
+    /// Checks that a directory belongs to this node, locks it, and determines how the previous
+    /// process shut down.
     ///
-    /// @param ports to the replicas on other nodes and to the controller
-    /// @param incarnation random, new at every start, the same for all directories of the node
-    /// @throws StorageException if it is not formatted or not this node's
-    /// @throws LogException.DirectoryLockedException if another process has it
+    /// @param ports the connections to other replicas and to the controller
+    /// @param incarnation the random id of this process, the same for all directories of the node
+    /// @throws StorageException if the directory is not formatted or belongs to another node
+    /// @throws LogException.DirectoryLockedException if another process has locked it
     public static DataDirectory open(
             DataDirectoryConfig config, DirectoryPorts ports, UUID incarnation) {
         return open(config, Environment.ofThisMachine(ports, incarnation));
@@ -304,7 +310,7 @@ public final class DataDirectory implements AutoCloseable {
         var path = config.path();
         switch (LogDirectoryIdentity.read(disk, path, config.clusterId(), config.nodeId())) {
             case LogDirectoryIdentity.ReadOutcome.Present _ -> {
-                // It is ours.
+                // The directory belongs to this node.
             }
             case LogDirectoryIdentity.ReadOutcome.Missing _ ->
                     throw new StorageException.NotFormatted(path);
@@ -324,35 +330,35 @@ public final class DataDirectory implements AutoCloseable {
         };
     }
 
-    /// Where it is.
     Path path() {
         return directory.path();
     }
 
-    /// Its disk, for small files beside its own.
+    /// Returns the directory's disk, for writing additional small files.
     Disk disk() {
         return directory.disk();
     }
 
-    /// Runs something on a thread that may wait for the disk. Not once it is closing.
+    /// Runs a task on a thread that may block on the disk. Drops the task if the directory is
+    /// closing.
     void runInBackground(Runnable task) {
         try {
             threads.checkpoints().execute(() -> runGuarded(task));
         } catch (RejectedExecutionException closing) {
-            LOG.debug("the data directory is closing", closing);
+            LOG.debug("Skipped a background task because the data directory is closing", closing);
         }
     }
 
-    /// What the registration reports.
+    /// Returns the state that the node reports when it registers with the controller.
     public DirectoryStartupState startupState() {
         return startupState;
     }
 
-    /// The registration that reported [#startupState] is confirmed: a crash from now on is another
-    /// one. Durable on return, unless the directory failed: nothing is appended to it any more
-    /// then, so that what the marker said before holds.
+    /// Records that the controller has confirmed the registration that reported [#startupState], so
+    /// that a later crash is reported as a new one. Durable on return, unless the directory has
+    /// failed. Nothing is appended in that case, so the previous marker stays correct.
     ///
-    /// @param metadataOffset of the registration: no image below it is taken
+    /// @param metadataOffset the metadata offset of the registration; older images are rejected
     public void onRegistered(long metadataOffset) {
         try {
             marker.markRunning(startupState.incarnation());
@@ -367,8 +373,8 @@ public final class DataDirectory implements AutoCloseable {
         partitions.onRegistered(metadataOffset);
     }
 
-    /// Notes that [#partitions] reflect an image. Records the directory's [MetadataOrigin] in the
-    /// background if it has changed.
+    /// Records that [#partitions] reflect an image. Persists the directory's [MetadataOrigin] in
+    /// the background if it has changed.
     ///
     /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
     void onImageApplied(UUID metadataId, long offset, Runnable onRecorded) {
@@ -381,7 +387,9 @@ public final class DataDirectory implements AutoCloseable {
                                     metadataId, registrationOffset, () -> appliedOffset);
                         } catch (LogException.DiskFullException e) {
                             LOG.debug(
-                                    "No space for the metadata origin; the next image retries", e);
+                                    "No disk space to write the metadata-origin file; retrying at"
+                                            + " the next metadata change",
+                                    e);
                         } finally {
                             onRecorded.run();
                         }
@@ -393,42 +401,43 @@ public final class DataDirectory implements AutoCloseable {
         return strays;
     }
 
-    /// The partitions.
+    /// Returns the partitions in this directory.
     public PartitionRegistry partitions() {
         return partitions;
     }
 
-    /// Runs the partitions' turns.
+    /// Returns the worker pool that drains partition mailboxes.
     public Executor workers() {
         return threads.workers();
     }
 
-    /// Whether the node's clock may decide that something is old.
+    /// Returns the monitor that decides whether the wall clock is reliable enough for time-based
+    /// deletion.
     public ClockMonitor clock() {
         return clock;
     }
 
-    /// How long its flushes take.
+    /// Returns the tracker of this directory's flush latency.
     public FlushLatencyTracker flushTimes() {
         return flushTimes;
     }
 
-    /// Files of its logs that are open now.
+    /// Returns the number of open log files.
     public int openFiles() {
         return directory.openFiles();
     }
 
-    /// Looks at what lies still, and mends it.
+    /// Returns the scrubber, which detects and repairs corruption in stored segments.
     public LogScrubber scrubber() {
         return scrubber;
     }
 
-    /// How often a replica gave up what it knew to be committed.
+    /// Returns how many times a replica truncated records that it knew to be committed.
     public long committedTruncations() {
         return committedTruncations.sum();
     }
 
-    /// Whether the directory failed: nothing is acknowledged from it any more.
+    /// Returns whether the directory has failed, after which its replicas acknowledge no writes.
     public boolean hasFailed() {
         return failed.get();
     }
@@ -437,9 +446,9 @@ public final class DataDirectory implements AutoCloseable {
         if (failure instanceof LogException.CorruptLogException) {
             var message = failure.getMessage() + "";
             if (!message.equals(lastCorruption)) {
-                // Readers come to it again and again until it is mended.
+                // Log only once, because reads keep hitting the corruption until it is repaired.
                 lastCorruption = message;
-                LOG.warn("Damage was found in a log: {}", message);
+                LOG.warn("Detected corruption in a log: {}", message);
             }
             scrubber.wake();
             return;
@@ -449,26 +458,26 @@ public final class DataDirectory implements AutoCloseable {
             partitions.onDirectoryFailed(first.get().getMessage() + "");
             ports.onFailed().accept(startupState.directoryId());
         } else if (first.isEmpty()) {
-            LOG.warn("A log of the data directory failed", failure);
+            LOG.warn("A log operation failed, but its data directory is still online", failure);
         }
     }
 
     private void startTimers(long retentionCheckMs) {
         checkpoints.wake();
         scrubber.start();
-        schedule(REOPEN_MS, "partitions to open again", partitions::reopen);
-        schedule(FILE_CHECK_MS, "check of segment files", this::checkFiles);
+        schedule(REOPEN_MS, "reopening of offline partitions", partitions::reopen);
+        schedule(FILE_CHECK_MS, "segment file check", this::checkFiles);
         schedule(retentionCheckMs, "retention", partitions::clean);
-        schedule(COMPACTION_LAG_CHECK_MS, "compaction lag", partitions::checkCompactionLag);
-        schedule(CLOCK_CHECKPOINT_MS, "known time", this::writeClockCheckpoint);
-        schedule(STRAY_CHECK_MS, "removal of strays", partitions::removeStrays);
+        schedule(COMPACTION_LAG_CHECK_MS, "compaction lag check", partitions::checkCompactionLag);
+        schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
+        schedule(STRAY_CHECK_MS, "stray partition deletion", partitions::removeStrays);
     }
 
     private void checkFiles() {
         if (!failed.get()) {
             partitions.repairs().checkFiles();
         }
-        // Compaction marks the corruption that it finds, but reports it to no one.
+        // Compaction marks the corruption that it finds, but does not wake the scrubber.
         if (scrubber.corruptPartitions() > 0) {
             scrubber.wake();
         }
@@ -478,7 +487,8 @@ public final class DataDirectory implements AutoCloseable {
         var _ = PeriodicTask.start(threads.checkpoints(), periodMs, name, () -> runGuarded(task));
     }
 
-    /// A damaged file is as good as none: the clock is believed.
+    /// Reads the last trusted wall-clock time. A corrupt file is treated as missing, so the current
+    /// clock is trusted.
     private OptionalLong readClockCheckpoint() {
         return clockCheckpoint.read() instanceof CheckpointFile.ReadOutcome.Present(_, var payload)
                         && payload.remaining() >= Long.BYTES
@@ -506,7 +516,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private void checkpoint() {
-        // What a removal leaves is written by a round that began after it.
+        // Set before writing, so that the removal of the last partition is followed by one more
+        // checkpoint.
         isCheckpointed = partitions.isEmpty();
         runGuarded(directory::checkpoint);
         runGuarded(this::checkpointHighWatermarks);
@@ -520,8 +531,8 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /// Flushes and closes every partition, writes the checkpoints and the clean marker. Unanswered
-    /// produces are answered first, see [PartitionShutdown].
+    /// Flushes and closes every partition, and writes the checkpoints and the clean-shutdown
+    /// marker. Pending produce requests are completed first; see [PartitionShutdown].
     @Override
     public void close() {
         ticks.stop();
@@ -546,12 +557,13 @@ public final class DataDirectory implements AutoCloseable {
             if (confirmed.get() && !failed.get()) {
                 writeClockCheckpoint();
             }
-            // A flush of the logs' closing may have been the first to fail: nobody told us.
+            // A flush while closing the logs may have been the first to fail, and no callback
+            // reports that.
             if (clean && directory.failure().isEmpty()) {
                 marker.markClean(startupState.incarnation());
             }
         } catch (LogException e) {
-            LOG.error("The data directory could not be closed in order", e);
+            LOG.error("Failed to close the data directory cleanly", e);
         } finally {
             directory.close();
         }

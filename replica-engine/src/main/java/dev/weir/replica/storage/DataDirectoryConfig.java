@@ -8,21 +8,20 @@ import dev.weir.replica.shell.PartitionContext;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// What a data directory is opened with.
+/// The configuration of a data directory: its path, expected owner, thread counts and limits.
 ///
-/// @param path the directory
-/// @param clusterId the cluster it must belong to
-/// @param nodeId the node it must belong to
-/// @param workerThreads threads that drain partitions whose event loop had no time, and others'
-///   events
-/// @param readerThreads threads for reads that may wait for the disk
-/// @param flushThreads flushes that run at the same time
-/// @param recoveryThreads partitions opened at the same time
-/// @param maxBatchBytes largest batch taken from clients, in bytes
-/// @param replicaLagTimeMaxMs how long a follower may be behind and stay in the ISR
-/// @param retentionCheckMs between two looks for segments that topics do not keep any more
-/// @param budgets of its logs
-/// @param scrubRate how fast what lies still is looked at
+/// @param clusterId the cluster that the directory must belong to
+/// @param nodeId the node that it must belong to
+/// @param workerThreads the number of threads that drain the partition mailboxes that no event loop
+///   drains inline
+/// @param readerThreads the number of threads for reads that may block on the disk
+/// @param flushThreads the maximum number of concurrent flushes
+/// @param recoveryThreads the maximum number of partitions that are opened concurrently
+/// @param maxBatchBytes the maximum size of a batch from a client
+/// @param replicaLagTimeMaxMs how long a follower may be behind before it is removed from the ISR
+/// @param retentionCheckMs the interval between retention checks
+/// @param budgets the resource limits shared by the directory's logs
+/// @param scrubRate the rate at which stored segments are verified
 public record DataDirectoryConfig(
         Path path,
         UUID clusterId,
@@ -44,11 +43,12 @@ public record DataDirectoryConfig(
             throw new IllegalArgumentException("thread counts must be at least 1");
         }
         if (maxBatchBytes < 1) {
-            throw new IllegalArgumentException("batchBytesMax " + maxBatchBytes + " < 1");
+            throw new IllegalArgumentException(
+                    "maxBatchBytes must be at least 1, but is " + maxBatchBytes);
         }
     }
 
-    /// The defaults for a machine with this many processors.
+    /// Returns the defaults for a machine with the given number of processors.
     public static DataDirectoryConfig of(Path path, UUID clusterId, int nodeId, int processors) {
         var workers = Math.max(2, processors);
         return new DataDirectoryConfig(
@@ -66,12 +66,12 @@ public record DataDirectoryConfig(
                 LogScrubber.Rate.DEFAULT);
     }
 
-    /// The same with other budgets.
+    /// Returns a copy with different budgets.
     DataDirectoryConfig withBudgets(LogDirectoryConfig newBudgets) {
         return with(path, newBudgets);
     }
 
-    /// The same for another directory of the node.
+    /// Returns a copy for another directory of the same node.
     DataDirectoryConfig withPath(Path other) {
         return with(other, budgets);
     }

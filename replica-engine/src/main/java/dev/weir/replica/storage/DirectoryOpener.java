@@ -3,7 +3,8 @@ package dev.weir.replica.storage;
 
 import java.util.UUID;
 
-/// Opens a data directory: [DataDirectory#open], or on another disk.
+/// A factory that opens a data directory. Normally [DataDirectory#open]; tests can substitute one
+/// that uses a different disk.
 @FunctionalInterface
 public interface DirectoryOpener {
 

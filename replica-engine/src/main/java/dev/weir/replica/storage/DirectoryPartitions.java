@@ -34,85 +34,90 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
-/// The open partitions of one data directory.
+/// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
+/// cluster metadata changes.
 ///
-/// **Threading:** lookups by any thread; [#apply] by one at a time, [#reopen] by another.
+/// Lookups are thread-safe. [#apply] must be called by one thread at a time; [#reopen] may be
+/// called by another.
 final class DirectoryPartitions implements PartitionRegistry {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryPartitions.class);
 
-    /// How long a removed partition's last flush may take.
+    /// How long to wait for a partition to close, including its last flush.
     private static final long CLOSE_TIMEOUT_MS = 10_000;
 
-    /// Up to so many partitions all are opened as soon as they are this node's, which takes a
-    /// moment, and tells at once of those that are damaged.
+    /// The number of partitions up to which all are opened as soon as they are assigned. That takes
+    /// little time and reveals corruption immediately.
     static final int EAGER_OPEN_LIMIT = 200;
 
-    /// Partitions that are opened for their retention, with each look.
+    /// The maximum number of unopened partitions that each retention check opens.
     private static final int MAX_LAZY_OPENS_PER_CHECK = 500;
 
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
 
-    /// As the checkpoint had them at the start; without those whose files are gone.
+    /// The high watermarks read from the checkpoint at startup, except those of partitions whose
+    /// files are gone.
     private final ConcurrentHashMap<TopicIdPartition, Long> highWatermarks;
 
     private final ConcurrentHashMap<TopicIdPartition, Partition> open = new ConcurrentHashMap<>();
 
-    /// What was last applied, to tell a change from a repetition. Owned by who applies.
+    /// The last applied assignment of each partition, used to detect changes. Guarded by
+    /// `applyLock`.
     private final HashMap<TopicIdPartition, ReplicaChange.Assigned> assigned = new HashMap<>();
 
-    /// Removals that may be under way. Owned by who applies.
+    /// Removals that may still be running. Guarded by `applyLock`.
     private final HashMap<TopicIdPartition, CompletableFuture<Void>> removals = new HashMap<>();
 
-    /// Those that could not be opened for want of something that may be there later, and how they
-    /// are to be opened then.
+    /// The partitions that failed to open because of a temporary shortage of resources, with the
+    /// recovery mode for the retry.
     private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> pendingRetries =
             new ConcurrentHashMap<>();
 
-    /// Those whose logs are damaged, and how they were to be opened. They begin anew as soon as an
-    /// image says that others have everything.
+    /// The partitions whose logs are corrupt, with their recovery mode. Each is quarantined and
+    /// reopened empty as soon as the metadata shows that other replicas have all committed records.
     private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> corrupt =
             new ConcurrentHashMap<>();
 
-    /// Offline partitions to open once this node is not their leader. Guarded by `applying`.
+    /// Offline partitions to open once this node is not their leader. Guarded by `applyLock`.
     private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
 
     private final QuarantineManager quarantine;
     private final LogRepairManager repairs;
 
-    /// Held by who applies, and by who opens again: an image waits for that.
+    /// Held while metadata is applied and while partitions are reopened, so a reopen delays the
+    /// next image.
     private final ReentrantLock applyLock = new ReentrantLock();
 
-    /// Counts what was opened or removed, after it was.
+    /// A version number that is incremented after each partition is opened or removed.
     private final AtomicInteger changes = new AtomicInteger();
 
     private volatile @Nullable OpenPartitionsCache cachedOpen;
 
-    /// The change after which nobody has looked for files that are gone. Owned by the checkpoints.
+    /// The value of `changes` at the last check for deleted partition files. Accessed only by the
+    /// checkpoint task.
     private int lastCheckedVersion;
 
-    /// @param version when they were these
+    /// @param version the value of `changes` when the list was built
     private record OpenPartitionsCache(int version, List<LocalPartition> partitions) {}
 
     private final StrayPartitionTracker strays;
     private final Runnable onOpened;
 
-    /// Metadata offset of this incarnation's registration; no image below it counts.
+    /// The metadata offset of this incarnation's registration. Older images are rejected.
     private volatile long registeredOffset = Long.MAX_VALUE;
 
     private volatile boolean hasAppliedImage;
 
-    /// Partitions that had files when the first image was applied. Owned by who applies.
+    /// The partitions that had files when the first image was applied. Guarded by `applyLock`.
     private Set<TopicIdPartition> filesAtStart = Set.of();
 
-    /// Whether a log could not be opened.
+    /// Whether any log has failed to open.
     private volatile boolean hasOpenFailed;
 
-    /// @param highWatermarks as the checkpoint has them
-    /// @param strays of the directory
-    /// @param onOpened told whenever a partition is open
+    /// @param highWatermarks the checkpointed high watermarks
+    /// @param onOpened called after each partition is opened
     DirectoryPartitions(
             LogDirectory directory,
             PartitionContext context,
@@ -162,9 +167,9 @@ final class DirectoryPartitions implements PartitionRegistry {
     public void apply(long metadataOffset, List<ReplicaChange> changes) {
         if (metadataOffset < registeredOffset) {
             throw new IllegalStateException(
-                    "image "
+                    "the metadata image at offset "
                             + metadataOffset
-                            + " is older than this incarnation's registration at "
+                            + " is older than this process's registration at offset "
                             + registeredOffset);
         }
         applyLock.lock();
@@ -177,7 +182,8 @@ final class DirectoryPartitions implements PartitionRegistry {
     }
 
     private void apply(List<ReplicaChange> changes) {
-        // Once for all: the first image is whole. What fails later is proved by a later process.
+        // Post-failure recovery runs only for the first image, which lists all partitions. A later
+        // failure is recovered after the next restart.
         var unverified = !hasAppliedImage && directory.isUnverified();
         if (!hasAppliedImage) {
             filesAtStart = strays.onDisk();
@@ -196,7 +202,8 @@ final class DirectoryPartitions implements PartitionRegistry {
                         .toList();
         opened.forEach(CompletableFuture::join);
         if (unverified) {
-            // Before anything is acknowledged that a second recovery of this kind would drop.
+            // Clear the marker before acknowledging any write, because a second post-failure
+            // recovery could drop it.
             markVerified();
             opened.forEach(activation -> activation.join().runNow());
         }
@@ -204,7 +211,9 @@ final class DirectoryPartitions implements PartitionRegistry {
 
     private void markVerified() {
         if (hasOpenFailed) {
-            LOG.warn("Not every log was recovered after a failure; the next start recovers again");
+            LOG.warn(
+                    "Not all logs could be recovered after the data directory's failure; recovery"
+                            + " runs again at the next start");
             return;
         }
         try {
@@ -213,12 +222,12 @@ final class DirectoryPartitions implements PartitionRegistry {
             if (directory.failure().isEmpty()) {
                 throw e;
             }
-            // It failed again meanwhile: a later process recovers it once more.
+            // The directory has failed again, so it is recovered once more after the next restart.
             context.onLogFailure().accept(e);
         }
     }
 
-    /// What lets an open partition be found.
+    /// The step that starts an opened partition and makes it visible to lookups.
     @FunctionalInterface
     private interface Activation {
 
@@ -232,10 +241,11 @@ final class DirectoryPartitions implements PartitionRegistry {
         }
     }
 
-    /// Does at once what is only told to a partition that is open: who leads must not wait for a
-    /// log that is being recovered.
+    /// Applies a change. An update of an open partition is queued immediately, so that a leadership
+    /// change does not wait for another log's recovery.
     ///
-    /// @return what may wait for the disk, and must be done before the image counts as followed
+    /// @return the remaining work, which may block on the disk and must finish before the image
+    ///   counts as applied
     private Optional<Supplier<Activation>> apply(ReplicaChange change, boolean unverified) {
         return switch (change) {
             case ReplicaChange.Assigned next -> {
@@ -297,14 +307,14 @@ final class DirectoryPartitions implements PartitionRegistry {
         changes.incrementAndGet();
     }
 
-    /// Unless it was removed meanwhile.
+    /// Replaces the lazy partition with the opened one, unless it was removed in the meantime.
     private void replace(LazyPartition lazyPartition, Partition opened) {
         open.replace(lazyPartition.id(), lazyPartition, opened);
         changes.incrementAndGet();
     }
 
-    /// Has some of those opened that have files and that nobody has used yet: what their topics do
-    /// not keep any more is to go all the same.
+    /// Opens some of the unused partitions that have files, because retention must apply to them
+    /// too.
     private void openSomeLazyPartitions() {
         lazy().stream()
                 .filter(LazyPartition::hasFiles)
@@ -319,16 +329,17 @@ final class DirectoryPartitions implements PartitionRegistry {
                 .toList();
     }
 
-    /// From here on no partition is opened for a call. Before the open ones are closed.
+    /// Prevents requests from opening any more partitions. Must be called before the open
+    /// partitions are closed.
     ///
-    /// @return done when none is being opened any more
+    /// @return futures that complete when no partition is being opened
     List<CompletableFuture<Void>> closeLazyPartitions() {
         return lazy().stream()
                 .map(lazyPartition -> lazyPartition.close().<Void>thenApply(_ -> null))
                 .toList();
     }
 
-    /// Whether some could not be opened.
+    /// Returns whether any partition is offline because its log is not open.
     boolean hasOffline() {
         return open.values().stream().anyMatch(OfflinePartition.class::isInstance);
     }
@@ -348,11 +359,11 @@ final class DirectoryPartitions implements PartitionRegistry {
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
         } catch (RuntimeException e) {
-            // Whatever is wrong with one partition, the others are opened.
+            // A failure of one partition must not prevent the others from opening.
             LOG.atError()
                     .addKeyValue("partition", next.id())
                     .setCause(e)
-                    .log("A partition cannot be opened; it is offline");
+                    .log("Failed to open the partition's log; the replica is offline");
             if (e instanceof LogException.ResourcesExhaustedException
                     || e instanceof LogException.DiskFullException) {
                 pendingRetries.put(next.id(), mode);
@@ -376,7 +387,8 @@ final class DirectoryPartitions implements PartitionRegistry {
     private void start(ReplicaChange.Assigned next, Partition opened, Runnable publish) {
         if (opened instanceof LocalPartition local) {
             local.start(next.assignment(), next.config(), next.logConfig(), publish);
-            // Whoever failed before this one could be found did not tell it.
+            // The partition was not notified of a directory failure that happened before it was
+            // published.
             directory.failure().ifPresent(e -> local.onDirectoryFailed(e.getMessage() + ""));
         } else {
             publish.run();
@@ -387,8 +399,8 @@ final class DirectoryPartitions implements PartitionRegistry {
         return PostFailureRecovery.mode(next.assignment(), context.identity().nodeId());
     }
 
-    /// Opens what could not be opened for want of something that may be there by now. Waits for the
-    /// disk.
+    /// Retries the partitions that failed to open because of a temporary shortage of resources.
+    /// Blocks on the disk.
     void reopen() {
         if (pendingRetries.isEmpty() || !applyLock.tryLock()) {
             return;
@@ -406,7 +418,7 @@ final class DirectoryPartitions implements PartitionRegistry {
     }
 
     /// Closes a partition and then, unless it was removed meanwhile, its log. It stays offline
-    /// until [#reopenAsFollower]. Waits for the disk.
+    /// until [#reopenAsFollower]. Blocks on the disk.
     <T> Optional<T> takeOffline(LocalPartition partition, String reason, Supplier<T> closeLog) {
         partition.close().copy().orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
         var id = partition.id();
@@ -425,7 +437,7 @@ final class DirectoryPartitions implements PartitionRegistry {
     }
 
     /// Opens an offline partition as soon as this node is not its leader. A leader must not resume
-    /// in the same epoch, because it has forgotten the ISR changes that it proposed.
+    /// in the same epoch, because it has lost track of the ISR changes that it proposed.
     void reopenAsFollower(TopicIdPartition id) {
         applyLock.lock();
         try {
@@ -450,7 +462,10 @@ final class DirectoryPartitions implements PartitionRegistry {
                 : Optional.empty();
     }
 
-    /// Runs an action between two images, if the partition has had no leader since an epoch.
+    /// Runs an action while no metadata is being applied, and returns the partition's current
+    /// assignment.
+    ///
+    /// @throws IllegalStateException unless the partition is still leaderless in `leaderEpoch`
     ReplicaChange.Assigned whileLeaderless(TopicIdPartition id, int leaderEpoch, Runnable action) {
         applyLock.lock();
         try {
@@ -478,11 +493,13 @@ final class DirectoryPartitions implements PartitionRegistry {
             }
             case LazyPartition lazyPartition -> lazyPartition.update(next);
             case OfflinePartition offline -> open.put(next.id(), offline.with(next.assignment()));
-            case null, default -> throw new IllegalStateException("not open: " + next.id());
+            case null, default ->
+                    throw new IllegalStateException(
+                            "partition " + next.id() + " is assigned but not open");
         }
     }
 
-    /// Closes a partition and removes its files, without anybody waiting for it.
+    /// Closes a partition and deletes its files asynchronously.
     private CompletableFuture<Void> remove(TopicIdPartition id) {
         var last = open.remove(id);
         changes.incrementAndGet();
@@ -496,12 +513,13 @@ final class DirectoryPartitions implements PartitionRegistry {
                             if (timeout == null) {
                                 delete(id);
                             } else {
-                                // Its flush still has the files. They are strays at the next start.
+                                // A flush is still using the files. They become a stray partition
+                                // at the next start.
                                 LOG.atError()
                                         .addKeyValue("partition", id)
                                         .log(
-                                                "A removed partition could not be closed; its files"
-                                                        + " stay");
+                                                "Failed to close a removed partition; its files"
+                                                        + " were not deleted");
                             }
                             return null;
                         },
@@ -521,27 +539,29 @@ final class DirectoryPartitions implements PartitionRegistry {
             LOG.atError()
                     .addKeyValue("partition", id)
                     .setCause(e)
-                    .log("A removed partition's files stay; they are tried again as strays");
+                    .log(
+                            "Failed to delete the files of a removed partition; they will be"
+                                    + " deleted later as a stray partition");
             context.onLogFailure().accept(e);
         }
     }
 
-    /// The directory failed: every partition stops acknowledging.
+    /// Takes all open partitions offline after the directory failed.
     void onDirectoryFailed(String reason) {
         openPartitions().forEach(partition -> partition.onDirectoryFailed(reason));
     }
 
-    /// Whether there is no partition that something could happen to.
+    /// Returns whether the directory has no partitions.
     boolean isEmpty() {
         return open.isEmpty();
     }
 
-    /// Lets time pass for the partitions that wait for it.
+    /// Queues a tick for each partition that needs one.
     void tick() {
         openPartitions().forEach(LocalPartition::tick);
     }
 
-    /// Removes and compacts what topics do not keep.
+    /// Starts retention and compaction for the directory's partitions.
     void clean() {
         openPartitions().forEach(LocalPartition::clean);
         openSomeLazyPartitions();
@@ -552,7 +572,7 @@ final class DirectoryPartitions implements PartitionRegistry {
         openPartitions().forEach(LocalPartition::checkCompactionLag);
     }
 
-    /// Removes strays and damaged logs that are due. Waits for the disk.
+    /// Deletes expired stray partitions and quarantined logs. Blocks on the disk.
     void removeStrays() {
         strays.deleteExpired();
         if (hasAppliedImage) {
@@ -564,7 +584,7 @@ final class DirectoryPartitions implements PartitionRegistry {
         return highWatermarks.getOrDefault(id, 0L);
     }
 
-    /// High watermarks of all partitions that are open, and those last known of the others.
+    /// Returns the high watermarks of the open partitions, and the last known ones of the others.
     Map<TopicIdPartition, Long> highWatermarks() {
         var result = new HashMap<TopicIdPartition, Long>();
         openPartitions()
@@ -585,7 +605,7 @@ final class DirectoryPartitions implements PartitionRegistry {
     }
 
     List<LocalPartition> openPartitions() {
-        // Asked many times a second, by timers.
+        // Cached, because timers call this many times a second.
         var cached = cachedOpen;
         var count = changes.get();
         if (cached == null || cached.version() != count) {

@@ -8,22 +8,23 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Where a data directory reaches beyond itself.
+/// The outbound dependencies of a data directory: the connections that its partitions use, and
+/// callbacks to the rest of the node.
 ///
-/// @param partitions of each of its partitions
-/// @param onFailed told, once and on any thread, the id of the directory when it failed: for the
-///   metadata, which records it. Must not block
-/// @param inOtherDirectory whether the node has a replica of a partition that is not in this
-///   directory: files of it that are here all the same are never removed
+/// @param partitions the connections shared by the directory's partitions
+/// @param onFailed called once with the directory's id when it fails, so that the failure can be
+///   recorded in the metadata. May be called on any thread; must not block
+/// @param inOtherDirectory tests whether the node's replica of a partition is in a different
+///   directory; files of such a partition in this directory are never deleted
 public record DirectoryPorts(
         PartitionPorts partitions,
         Consumer<UUID> onFailed,
         Predicate<TopicIdPartition> inOtherDirectory) {
 
-    /// Leads nowhere: enough for partitions with one replica.
+    /// Ports without connections, sufficient for partitions with one replica.
     public static final DirectoryPorts NONE = new DirectoryPorts(PartitionPorts.NONE, _ -> {});
 
-    /// Of a node's only directory.
+    /// Creates the ports of a node's only directory.
     public DirectoryPorts(PartitionPorts partitions, Consumer<UUID> onFailed) {
         this(partitions, onFailed, _ -> false);
     }

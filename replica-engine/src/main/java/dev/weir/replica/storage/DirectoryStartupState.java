@@ -4,14 +4,16 @@ package dev.weir.replica.storage;
 import java.util.List;
 import java.util.UUID;
 
-/// How a data directory was found at this start: what the registration reports.
+/// The state in which a data directory was found at startup, which the node reports to the
+/// controller when it registers.
 ///
-/// @param incarnation random 128 bit, new at every start
-/// @param directoryId given by `format`
-/// @param lastShutdown how the process before this one ended
-/// @param unverified an I/O error had stopped it, and an operator gave it back since
-/// @param recentIncarnations incarnations of which one registered last with it, this one included;
-///   empty if that is not known
+/// @param incarnation the random id of this process, new at every start
+/// @param directoryId the id assigned when the directory was formatted
+/// @param lastShutdown how the previous process ended
+/// @param unverified whether the directory failed with an I/O error and an operator has since
+///   brought it back online
+/// @param recentIncarnations the incarnations that may have been the last to register with this
+///   directory, including this one; empty if unknown
 public record DirectoryStartupState(
         UUID incarnation,
         UUID directoryId,
@@ -19,20 +21,19 @@ public record DirectoryStartupState(
         boolean unverified,
         List<UUID> recentIncarnations) {
 
-    /// Copies the list.
     public DirectoryStartupState {
         recentIncarnations = List.copyOf(recentIncarnations);
     }
 
-    /// How the last process that had the directory ended.
+    /// How the last process that used the directory ended.
     public enum LastShutdown {
-        /// There was none.
+        /// No process has used the directory yet.
         NEW,
-        /// It closed everything.
+        /// The process shut down cleanly.
         CLEAN,
-        /// It died, but the system stayed up: the page cache is intact.
+        /// The process crashed, but the operating system stayed up, so the page cache is intact.
         PROCESS_CRASH,
-        /// The system went down with it: unflushed bytes are gone (KIP-966).
+        /// The operating system went down too, so unflushed data may be lost (KIP-966).
         SYSTEM_CRASH
     }
 }

@@ -12,17 +12,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The file `log-dirs` in a node's data directory: which further directories it has. Without it one
-/// that is not mounted could not be told from one that never was, and its partitions would count as
-/// lost. It also says which of them failed: a disk that takes nothing keeps no mark of that itself.
+/// Reads and writes the `log-dirs` file in the main data directory, which lists the node's extra
+/// data directories and marks those that have failed.
 ///
-/// Text, a line for each: directory id, `failed` if it did, path. An operator who gives a directory
-/// up removes its line.
+/// Without the list, an unmounted disk would look like a new directory, and its partitions would
+/// count as lost. Failures are recorded here because a disk that rejects writes cannot record its
+/// own.
 ///
-/// **Threading:** any thread.
+/// The file is text, with one line per directory: its id, `failed` if it has failed, and its path.
+/// An operator abandons a directory by removing its line.
+///
+/// Thread-safe.
 final class ExtraDirectoriesFile {
 
-    /// Name of the file.
     static final String FILE = "log-dirs";
 
     private static final int MAX_BYTES = 1 << 20;
@@ -36,10 +38,10 @@ final class ExtraDirectoriesFile {
     private final TreeSet<UUID> failed = new TreeSet<>();
     private String written;
 
-    /// Reads the file. None are known where there is none.
+    /// Reads the file. A missing file means that there are no known extra directories.
     ///
-    /// @param main the node's data directory
-    /// @throws StorageException.CorruptLogDirs the file is not what was written
+    /// @param main the node's main data directory
+    /// @throws StorageException.CorruptLogDirs if the file cannot be parsed
     ExtraDirectoriesFile(Disk disk, Path main) {
         this.disk = disk;
         this.main = main;
@@ -63,28 +65,27 @@ final class ExtraDirectoriesFile {
         }
     }
 
-    /// Where it is.
     Path file() {
         return main.resolve(FILE);
     }
 
-    /// Where each was last, by its id.
+    /// Returns the last known path of each directory, by id.
     synchronized SortedMap<UUID, Path> paths() {
         return new TreeMap<>(paths);
     }
 
-    /// Whether it had failed. It no longer has.
+    /// Clears a directory's failure mark in memory, and returns whether it was set.
     synchronized boolean clearFailed(UUID directoryId) {
         return failed.remove(directoryId);
     }
 
-    /// It failed. Durable on return.
+    /// Marks a directory as failed. Durable on return.
     synchronized void markFailed(UUID directoryId) {
         failed.add(directoryId);
         write();
     }
 
-    /// The node is registered with these. Durable on return.
+    /// Replaces the list with the directories that the node has registered with. Durable on return.
     synchronized void onRegistered(Map<UUID, Path> directories) {
         paths.clear();
         paths.putAll(directories);

@@ -18,13 +18,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Opens the directories of `data.extra.dirs`. Whatever is wrong with one of them, the node has the
-/// others.
+/// Opens the directories in `data.extra.dirs` at startup. A directory that cannot be opened does
+/// not affect the others.
 ///
-/// One that is new is formatted. One that the node had is not: an empty one is a disk that is not
-/// mounted, or that was replaced, and an operator has to say which.
+/// A new directory is formatted automatically. A known directory that is now empty is not, because
+/// its disk is either unmounted or replaced, and an operator must decide which.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class ExtraDirectoryLoader {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExtraDirectoryLoader.class);
@@ -37,8 +37,8 @@ final class ExtraDirectoryLoader {
     private final List<DataDirectory> open = new ArrayList<>();
     private final Map<Path, String> rejected = new LinkedHashMap<>();
 
-    /// @param config of the main directory
-    /// @param main open
+    /// @param config the main directory's configuration
+    /// @param main the main directory, already open
     ExtraDirectoryLoader(
             DataDirectoryConfig config,
             DirectoryPorts ports,
@@ -52,11 +52,11 @@ final class ExtraDirectoryLoader {
         this.main = main;
     }
 
-    /// Those that are not open.
+    /// The extra directories that could not be opened.
     ///
-    /// @param reasons by the ids of those that the node has had
-    /// @param paths where those were
-    /// @param unknown how many there are that it has not had
+    /// @param reasons the cause for each previously known directory, by id
+    /// @param paths the last known paths of those directories, by id
+    /// @param unknown the number of directories that failed to open and were not known before
     record OfflineDirectories(
             SortedMap<UUID, String> reasons, SortedMap<UUID, Path> paths, int unknown) {}
 
@@ -70,7 +70,7 @@ final class ExtraDirectoryLoader {
         }
     }
 
-    /// Those that are open now.
+    /// Returns the directories that were opened.
     List<DataDirectory> opened() {
         return open;
     }
@@ -87,8 +87,8 @@ final class ExtraDirectoryLoader {
         if (!known.clearFailed(id) || opened.startupState().unverified()) {
             return opened;
         }
-        // It could keep no mark of its failure: what it has in memory only must not pass for
-        // durable.
+        // The directory could not record its own failure. Data that is only in the page cache must
+        // not be treated as durable.
         DiskFailureMarker.markUnverified(
                 opened.disk(), path, "it had failed, and has kept no mark of that");
         opened.close();
@@ -110,7 +110,7 @@ final class ExtraDirectoryLoader {
                             directoryConfig.clusterId(),
                             directoryConfig.nodeId(),
                             UUID.randomUUID()));
-            LOG.info("{} is new, and takes partitions from now on", path);
+            LOG.info("Formatted the new data directory {}; it can now host partitions", path);
             return openFormatted(directoryConfig);
         }
     }
@@ -119,11 +119,11 @@ final class ExtraDirectoryLoader {
         return opener.open(directoryConfig, ports, main.startupState().incarnation());
     }
 
-    /// Says which are not there, and what to do.
+    /// Returns the directories that are offline, and logs each with its remedy.
     OfflineDirectories offline() {
         var paths = known.paths();
         for (var path : rejected.keySet()) {
-            // The list may have been lost with the main directory's disk.
+            // The `log-dirs` file may have been lost with the main directory's disk.
             ownIdentity(path).ifPresent(id -> paths.putIfAbsent(id, path));
         }
         open.forEach(directory -> paths.remove(directory.startupState().directoryId()));
@@ -137,19 +137,24 @@ final class ExtraDirectoryLoader {
         reasons.forEach(
                 (id, reason) ->
                         LOG.error(
-                                "A directory is not there, its partitions are offline: {}; if it is"
-                                        + " gone for good, stop the node, remove the line of {}"
-                                        + " from {}, and start it",
+                                "A data directory is unavailable and its partitions are offline:"
+                                    + " {}. If it is permanently lost, stop the node, remove the"
+                                    + " line for {} from {}, and start the node again",
                                 reason,
                                 id,
                                 known.file()));
-        others.values().forEach(reason -> LOG.error("A directory is not used: {}", reason));
+        others.values()
+                .forEach(
+                        reason ->
+                                LOG.error(
+                                        "Ignoring a data directory that cannot be opened: {}",
+                                        reason));
         return new OfflineDirectories(reasons, paths, others.size());
     }
 
     private String describeAbsence(Path path) {
         return open.stream().anyMatch(directory -> directory.path().equals(path))
-                ? path + " has another directory's disk now"
+                ? path + " now contains a different data directory"
                 : path + " is not in data.extra.dirs";
     }
 

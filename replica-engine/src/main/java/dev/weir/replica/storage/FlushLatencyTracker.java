@@ -5,10 +5,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 
-/// How long flushes take, and how old the oldest one is that has not ended: what the heartbeat
-/// reports of a stalling disk.
+/// Measures the duration of log flushes and the age of the oldest running flush. The broker's
+/// heartbeat uses that age to report a stalled disk.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class FlushLatencyTracker {
 
     private final Set<Flush> inFlight = ConcurrentHashMap.newKeySet();
@@ -16,12 +16,13 @@ public final class FlushLatencyTracker {
 
     private record Flush(long startedNs, Object identity) {}
 
-    /// Who is told of every flush that ended, in nanoseconds; must not block. Replaces the last.
+    /// Sets the observer that receives the duration of every flush, in nanoseconds, replacing the
+    /// previous one. It must not block.
     public void observe(LongConsumer newObserver) {
         observer = newObserver;
     }
 
-    /// Age of the oldest flush under way, in milliseconds; 0 if there is none.
+    /// Returns the age of the oldest running flush in milliseconds, or 0 if there is none.
     public long oldestMs() {
         long now = System.nanoTime();
         long oldestNs = 0;
@@ -31,7 +32,7 @@ public final class FlushLatencyTracker {
         return oldestNs / 1_000_000;
     }
 
-    /// Runs a flush.
+    /// Runs a flush and measures it.
     void run(Runnable task) {
         var flush = new Flush(System.nanoTime(), new Object());
         inFlight.add(flush);

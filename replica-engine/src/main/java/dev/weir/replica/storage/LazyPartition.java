@@ -27,14 +27,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// A partition that nobody has used since the node started or it was made. It has no open log, so
-/// it costs neither a start nor a creation anything. The first call has the log opened; that one
-/// and those that come meanwhile are passed on in their order.
+/// A placeholder for a partition whose log is opened on first use, so that unused partitions do not
+/// slow down startup or topic creation. The first request triggers the open; it and later requests
+/// are queued and then forwarded in order.
 ///
-/// Only of partitions whose one copy is here: others wait for replicas, not for calls.
+/// Used only for partitions whose single replica is on this node. A replicated partition must be
+/// open to respond to its other replicas.
 ///
-/// **Bound:** what waits is bounded by who calls, as for any queue of a partition: by the credit of
-/// streams and the budget of bytes in flight.
+/// The queue is bounded by the callers, like any other queue of a partition: by stream credit and
+/// the budget for bytes in flight.
 final class LazyPartition implements Partition {
 
     private enum State {
@@ -49,13 +50,13 @@ final class LazyPartition implements Partition {
     private final ArrayDeque<Consumer<Partition>> waiting = new ArrayDeque<>(0); // guarded by this
     private State state = State.UNOPENED; // guarded by this
 
-    /// Done by who holds this.
+    /// Completed while holding this object's monitor.
     private final CompletableFuture<Partition> delegate = new CompletableFuture<>();
 
     private volatile ReplicaChange.Assigned assigned;
 
-    /// @param hasFiles whether it held records at the start
-    /// @param opener has it opened by another thread, and then calls [#onOpened]
+    /// @param hasFiles whether the partition had files at startup
+    /// @param opener opens the partition on another thread and then calls [#onOpened]
     LazyPartition(
             ReplicaChange.Assigned assigned,
             int nodeId,
@@ -67,9 +68,9 @@ final class LazyPartition implements Partition {
         this.opener = opener;
     }
 
-    /// Whether a partition has nothing to do before somebody calls: this node has its only copy,
-    /// and nobody waits to hear how far that reaches. A log with `max.compaction.lag.ms` must be
-    /// open, because only open logs are checked for that deadline.
+    /// Returns whether a partition can stay unopened until its first request: this node has its
+    /// only replica, and the controller is not waiting for a report of its log end. A log with
+    /// `max.compaction.lag.ms` must be open, because only open logs are checked for that deadline.
     static boolean mayOpenLazily(ReplicaChange.Assigned next, int nodeId) {
         var assignment = next.assignment();
         return assignment.replicaIds().equals(List.of(nodeId))
@@ -78,7 +79,7 @@ final class LazyPartition implements Partition {
                 && !next.logConfig().compaction().hasMaxLag();
     }
 
-    /// What it is opened with.
+    /// Returns the metadata with which the partition is opened.
     ReplicaChange.Assigned assigned() {
         return assigned;
     }
@@ -92,7 +93,7 @@ final class LazyPartition implements Partition {
         return hasFiles && !delegate.isDone();
     }
 
-    /// Takes another state of the metadata.
+    /// Applies new metadata, and opens the partition if the change requires it.
     void update(ReplicaChange.Assigned next) {
         var mayOpenLazily =
                 mayOpenLazily(next, nodeId)
@@ -114,7 +115,7 @@ final class LazyPartition implements Partition {
         }
     }
 
-    /// Has it opened, though nobody calls.
+    /// Starts opening the partition without a request.
     void open() {
         forward(_ -> {});
     }
@@ -131,15 +132,16 @@ final class LazyPartition implements Partition {
         switch (before) {
             case UNOPENED -> opener.accept(this);
             case OPENING -> {
-                // Whoever opens it passes on what waits.
+                // The thread that opens the partition forwards the queued calls.
             }
             case OPEN -> call.accept(delegate.join());
         }
     }
 
-    /// It is open, or cannot be opened: what waits goes there, and after it all else.
+    /// Forwards the queued calls, and all later ones, to the opened partition, which may be an
+    /// offline one.
     ///
-    /// @param publish lets others find that one
+    /// @param publish makes that partition visible to lookups
     void onOpened(Partition partition, Runnable publish) {
         while (true) {
             Consumer<Partition> next;
@@ -156,9 +158,9 @@ final class LazyPartition implements Partition {
         }
     }
 
-    /// Lets it rest for good.
+    /// Prevents the partition from being opened, unless that has already started.
     ///
-    /// @return once it is not being opened: what it became, an offline one if it was not opened
+    /// @return a future for the opened partition, or for an offline one if it was never opened
     CompletableFuture<Partition> close() {
         synchronized (this) {
             if (state == State.UNOPENED) {
@@ -250,7 +252,7 @@ final class LazyPartition implements Partition {
                 false);
     }
 
-    /// A fetch that may be withdrawn before it has begun.
+    /// A fetch that can be cancelled before the partition is open.
     private static final class DeferredFetch implements PendingFetch {
 
         private boolean isCancelled; // guarded by this
@@ -269,7 +271,7 @@ final class LazyPartition implements Partition {
             if (started != null) {
                 return started.cancel();
             }
-            // By its own listener, which is being called.
+            // If the fetch is starting, the caller is its own listener, which is already running.
             if (isStarting || isCancelled) {
                 return false;
             }

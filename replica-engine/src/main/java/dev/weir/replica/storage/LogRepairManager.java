@@ -29,15 +29,17 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/// Repairs the logs of one data directory as a whole, one at a time and on its own thread: it
-/// notices files that were deleted or replaced under an open log, and runs the steps of a salvage.
+/// Repairs whole logs in one data directory, one at a time on a dedicated thread. Restores files
+/// that were deleted or replaced while the log was open, and runs the local steps of a partition
+/// salvage.
 ///
-/// Thread-safe, except that [#checkFiles] is called by one thread.
+/// Thread-safe, except that [#checkFiles] must be called by only one thread.
 final class LogRepairManager implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogRepairManager.class);
 
-    /// One check continues with further partitions until it has covered this many segments.
+    /// The number of segments after which a file check stops. The next check continues with the
+    /// next partition.
     private static final int SEGMENTS_PER_CHECK = 10_000;
 
     private static final int MAX_CACHED_SCANS = 16;
@@ -68,7 +70,8 @@ final class LogRepairManager implements AutoCloseable {
         this.context = context;
     }
 
-    /// Stops the partitions whose files are lost, and starts to restore them. Waits for the disk.
+    /// Takes the partitions whose files are lost offline, and starts to restore them. Blocks on the
+    /// disk.
     void checkFiles() {
         var all = partitions.openPartitions();
         for (int i = 0, segments = 0; i < all.size() && segments < SEGMENTS_PER_CHECK; i++) {
@@ -77,7 +80,7 @@ final class LogRepairManager implements AutoCloseable {
             segments += partition.log().segments().size();
             var lost = partition.log().findLostFile();
             if (lost.isPresent() && !isClosed && restoring.add(partition)) {
-                var reason = lost.get() + " was deleted, replaced or truncated by another program";
+                var reason = lost.get() + " was deleted, replaced or truncated by another process";
                 LOG.atError()
                         .addKeyValue("partition", partition.id())
                         .log("The replica is offline until its log is restored: {}", reason);
@@ -132,7 +135,8 @@ final class LogRepairManager implements AutoCloseable {
                 return CompletableFuture.supplyAsync(() -> scanFiles(id), executor);
             }
 
-            // Runs on the readers: two nodes may be rebuilding from each other.
+            // Runs on the reader pool rather than the repair thread, because two nodes may be
+            // rebuilding from each other.
             @Override
             public CompletableFuture<ByteBuffer> read(String name, OffsetRange range) {
                 return CompletableFuture.supplyAsync(

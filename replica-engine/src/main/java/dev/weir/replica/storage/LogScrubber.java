@@ -28,26 +28,28 @@ import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Reads all that lies still in one data directory again and again, slowly, the segment that was
-/// read longest ago first, because a disk may change what it stored. Damage is mended at once, also
-/// where a reader met it first. One thread reads, another one mends, a segment at a time.
+/// Detects and repairs corruption in the stored segments of one data directory. It slowly and
+/// continuously rereads the segments that are no longer being written, least recently verified
+/// first.
 ///
-/// When a segment was looked at is not kept over a restart: everything is looked at again then.
+/// Corruption is repaired immediately from other replicas, including corruption that a fetch found
+/// first. One thread scans and another repairs, one segment at a time. Scan times are not
+/// persisted, so all segments are scanned again after a restart.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class LogScrubber implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);
 
-    /// From the find to the mending, and between two rounds of it.
+    /// The delay from detection to repair, and between repair rounds.
     private static final long REPAIR_INTERVAL_MS = 100;
 
-    /// Between two tries where no other replica had what is damaged.
+    /// The delay before retrying a repair for which no other replica had the data.
     private static final long RETRY_MS = 5_000;
 
     private static final long REPAIR_BYTES_PER_SECOND = 128L << 20;
 
-    /// Between two looks for segments whose time has come.
+    /// The interval of the check for segments that are due for a scan.
     private static final long SCAN_CHECK_MS = 60_000;
 
     private static final long CLOSE_TIMEOUT_SECONDS = 10;
@@ -57,7 +59,7 @@ public final class LogScrubber implements AutoCloseable {
     private final LongSupplier nowMs;
     private final Rate rate;
     private final ScheduledExecutorService repairThread =
-            Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("mending"));
+            Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("scrub-repair"));
     private final ScheduledExecutorService scanThread =
             Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("scrub"));
     private final OnDemandTask repairTask;
@@ -69,24 +71,24 @@ public final class LogScrubber implements AutoCloseable {
     private final LongAdder repairedRanges = new LongAdder();
     private volatile boolean isClosed;
 
-    /// How much is looked at.
+    /// The rate limits of the scrubber.
     ///
-    /// @param bytesPerSecond at most; 0: nothing
-    /// @param intervalMs before a segment is looked at again
+    /// @param bytesPerSecond the maximum read rate; 0 disables scanning
+    /// @param intervalMs the minimum time before a segment is scanned again
     public record Rate(long bytesPerSecond, long intervalMs) {
 
-        /// 4 MiB a second, each segment once a week.
+        /// The default: 4 MiB per second, and each segment once a week.
         public static final Rate DEFAULT = new Rate(4L << 20, TimeUnit.DAYS.toMillis(7));
     }
 
     private record SegmentKey(TopicIdPartition partition, long baseOffset) {}
 
-    /// @param sinceMs when it was first known, or last looked at
+    /// @param sinceMs when the segment was last scanned, or first seen if it has not been scanned
     private record ScanState(long sinceMs, boolean isScanned) {}
 
-    /// @param partitions those that are open
-    /// @param onLogFailure told what a look ended with
-    /// @param nowMs monotonic
+    /// @param partitions supplies the open partitions
+    /// @param onLogFailure called when a scan fails
+    /// @param nowMs the monotonic clock
     LogScrubber(
             Supplier<List<LocalPartition>> partitions,
             Consumer<LogException> onLogFailure,
@@ -100,7 +102,7 @@ public final class LogScrubber implements AutoCloseable {
                 new OnDemandTask(
                         repairThread,
                         REPAIR_INTERVAL_MS,
-                        "mending of damaged segments",
+                        "repair of corrupt segments",
                         () -> corruptPartitions() > 0,
                         this::repair);
     }
@@ -111,38 +113,38 @@ public final class LogScrubber implements AutoCloseable {
                     PeriodicTask.start(
                             scanThread,
                             Math.min(SCAN_CHECK_MS, rate.intervalMs()),
-                            "looks at what lies still",
+                            "segment scrubbing",
                             this::scanAll);
         }
     }
 
-    /// Somebody met damage.
+    /// Schedules a repair round, after corruption was found.
     void wake() {
         repairTask.wake();
     }
 
-    /// Bytes that were compared with what had been written.
+    /// Returns the total number of bytes verified.
     public long scannedBytes() {
         return scannedBytes.sum();
     }
 
-    /// Places found damaged.
+    /// Returns the total number of corrupt ranges found.
     public long corruptRanges() {
         return corruptRanges.sum();
     }
 
-    /// Places that are as they were again.
+    /// Returns the total number of ranges repaired.
     public long repairedRanges() {
         return repairedRanges.sum();
     }
 
-    /// Partitions whose copy here is known to be damaged now.
+    /// Returns the number of partitions whose local log is currently known to be corrupt.
     public long corruptPartitions() {
         return partitions.get().stream().filter(one -> one.log().scrub().isCorrupt()).count();
     }
 
-    /// How long ago the segment was looked at that waits longest, in milliseconds; 0 if there is
-    /// none.
+    /// Returns the longest time in milliseconds that a segment has gone without a scan, or 0 if
+    /// there are no segments.
     public long oldestScanAgeMs() {
         long now = nowMs.getAsLong();
         return scanStates.values().stream().mapToLong(one -> now - one.sinceMs).max().orElse(0);
@@ -196,7 +198,7 @@ public final class LogScrubber implements AutoCloseable {
         } catch (CancellationException _) {
             // The directory is closing.
         } catch (LogException.LogClosedException | LogException.MissingFileException e) {
-            LOG.debug("a segment went away while it was looked at", e);
+            LOG.debug("A segment was closed or deleted while it was being scrubbed", e);
         } catch (LogException e) {
             onLogFailure.accept(e);
         }
@@ -216,27 +218,28 @@ public final class LogScrubber implements AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("partition", partition.id())
                     .log(
-                            "The segment from offset {} on was damaged in {} places, and is mended"
-                                    + " with other replicas' records: the disk may be failing",
+                            "Repaired the segment with base offset {} from other replicas (corrupt"
+                                    + " ranges: {}). The disk may be failing",
                             baseOffset,
                             result.repairedRanges());
         }
         if (remaining > 0) {
             wake();
         }
-        // Once, and not with each try.
+        // Log once rather than on every retry.
         if (remaining > 0 && !Integer.valueOf(remaining).equals(unrepaired.put(key, remaining))) {
             LOG.atError()
                     .addKeyValue("partition", partition.id())
                     .log(
-                            "The segment from offset {} on is damaged in {} places that no other"
-                                    + " replica in sync could mend now; it is tried again",
+                            "Failed to repair the segment with base offset {} (corrupt ranges: {})"
+                                    + " because no other in-sync replica could supply the data;"
+                                    + " retrying",
                             baseOffset,
                             remaining);
         }
     }
 
-    /// Ends what is under way.
+    /// Cancels running scans and repairs, and waits up to 10 s for each thread.
     @Override
     public void close() {
         isClosed = true;
@@ -245,8 +248,7 @@ public final class LogScrubber implements AutoCloseable {
             thread.shutdown();
             try {
                 if (!thread.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                    LOG.warn(
-                            "a look at what lies still did not end in {} s", CLOSE_TIMEOUT_SECONDS);
+                    LOG.warn("The scrubber did not stop within {} s", CLOSE_TIMEOUT_SECONDS);
                 }
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
@@ -254,7 +256,7 @@ public final class LogScrubber implements AutoCloseable {
         }
     }
 
-    /// Holds a look back, in pauses that are worth a thread's sleep.
+    /// Limits the read rate of a scan. Short delays are accumulated until a sleep is worthwhile.
     private final class Throttle implements IntConsumer {
 
         private static final long MIN_PAUSE_NS = 20_000_000;

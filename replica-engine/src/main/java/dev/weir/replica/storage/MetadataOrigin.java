@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The contents of a data directory's `metadata-origin` file: the metadata under which its
-/// partitions were created. The layout is in `docs/formats.md`.
+/// The contents of a data directory's `metadata-origin` file, which identifies the metadata log
+/// under which its partitions were created. It is used to detect metadata that was reformatted or
+/// rolled back. The layout is in `docs/internals/formats.md`.
 ///
 /// @param metadataId the id of the metadata log
 /// @param offset a metadata offset at or after the last assignment of a new partition
@@ -50,8 +51,9 @@ record MetadataOrigin(UUID metadataId, long offset, Set<TopicIdPartition> orphan
         file(directory).write(payload.array());
     }
 
-    /// Whether the metadata that a process has registered with continues this one. A registration
-    /// comes after everything that earlier processes saw, unless the metadata was rolled back.
+    /// Returns whether the metadata that this process registered with is a continuation of this
+    /// origin. A registration has a higher offset than anything earlier processes saw, unless the
+    /// metadata was rolled back.
     boolean isContinuedBy(UUID currentId, long registrationOffset) {
         return metadataId.equals(currentId) && offset < registrationOffset;
     }

@@ -19,32 +19,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 
-/// The partitions of a node with several directories: each is where the metadata say. Those of a
-/// directory that is not there are offline.
+/// The [PartitionRegistry] of a node with several data directories. Routes each partition to the
+/// directory that the metadata assigns it to; partitions in an unavailable directory are offline.
 ///
-/// **Threading:** as [PartitionRegistry].
+/// Threading is as specified by [PartitionRegistry].
 final class MultiDirectoryPartitions implements PartitionRegistry {
 
     private final int nodeId;
 
-    /// Those that are open.
+    /// The open directories, by id.
     private final Map<UUID, PartitionRegistry> directories;
 
-    /// Why the others are not.
+    /// The reason why each of the other directories is offline, by id.
     private final Map<UUID, String> offline;
 
-    /// Directory of each replica. Changed by who applies.
+    /// The directory of each replica. Modified only by [#apply].
     private final Map<TopicIdPartition, UUID> partitionDirectories;
 
-    /// Replicas in directories that are not open. Changed by who applies.
+    /// The replicas in directories that are not open. Modified only by [#apply].
     private final ConcurrentHashMap<TopicIdPartition, Partition> unavailable =
             new ConcurrentHashMap<>();
 
     private boolean hasAppliedImage;
 
-    /// @param directories by their ids
-    /// @param offline reasons, by the ids of those that could not be opened
-    /// @param partitionDirectories empty; read by any thread
+    /// @param directories the open directories, by id
+    /// @param offline the reason for each directory that could not be opened, by id
+    /// @param partitionDirectories an empty map that this object fills and any thread may read
     MultiDirectoryPartitions(
             int nodeId,
             Map<UUID, PartitionRegistry> directories,
@@ -88,7 +88,7 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     public void apply(long metadataOffset, List<ReplicaChange> changes) {
         var changesByDirectory = new LinkedHashMap<UUID, List<ReplicaChange>>();
         if (!hasAppliedImage) {
-            // The first image is whole for each, also where it has nothing.
+            // Every directory must receive the first image, even one that has no partitions in it.
             directories
                     .keySet()
                     .forEach(directory -> changesByDirectory.put(directory, new ArrayList<>()));
@@ -112,7 +112,8 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     private Optional<UUID> resolveDirectory(ReplicaChange change) {
         return switch (change) {
             case ReplicaChange.Assigned next -> {
-                // The controller moves no replica out of a directory that this process registered.
+                // The controller never moves a replica out of a directory that this process
+                // registered.
                 var directoryId =
                         Optional.ofNullable(partitionDirectories.get(next.id()))
                                 .filter(directories::containsKey)
@@ -140,7 +141,9 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
 
     private Partition offlinePartition(ReplicaChange.Assigned next, UUID directoryId) {
         var reason =
-                offline.getOrDefault(directoryId, "the controller has yet to give it a directory");
+                offline.getOrDefault(
+                        directoryId,
+                        "the controller has not yet assigned the replica to a data directory");
         return new OfflinePartition(next.id(), next.assignment(), reason);
     }
 
@@ -148,7 +151,8 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
         return Objects.requireNonNull(directories.get(id));
     }
 
-    /// A directory that is slow to open its logs does not hold up the others.
+    /// Applies the changes to the directories in parallel, so that a slow directory does not delay
+    /// the others.
     private void applyAll(long metadataOffset, Map<UUID, List<ReplicaChange>> changesByDirectory) {
         if (changesByDirectory.size() == 1) {
             changesByDirectory.forEach((id, part) -> directory(id).apply(metadataOffset, part));

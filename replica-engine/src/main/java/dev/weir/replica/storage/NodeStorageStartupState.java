@@ -8,15 +8,19 @@ import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 
-/// How all data directories of a node were found at this start: what the registration reports.
+/// The combined startup state of all data directories of a node, which the node reports to the
+/// controller when it registers.
 ///
-/// @param incarnation random 128 bit, new at every start
-/// @param directories ids of all, the main one first
-/// @param isSameBoot whether the page cache of the last process is intact
-/// @param unverified those that an I/O error had stopped, and that an operator gave back since
-/// @param recentIncarnations incarnations of which one registered last; empty if that is not known
-/// @param stale further ones that an earlier process had to do without, or copies from before it
-/// @param offline further ones that this process has to do without
+/// @param incarnation the random id of this process, new at every start
+/// @param directories the ids of all directories, the main one first
+/// @param isSameBoot whether the previous process's page cache is intact
+/// @param unverified the directories that failed with an I/O error and that an operator has since
+///   brought back online
+/// @param recentIncarnations the incarnations that may have been the last to register; empty if
+///   unknown
+/// @param stale the extra directories that were unavailable to an earlier process, or were restored
+///   from a copy that predates it
+/// @param offline the extra directories that are unavailable to this process
 public record NodeStorageStartupState(
         UUID incarnation,
         List<UUID> directories,
@@ -26,7 +30,6 @@ public record NodeStorageStartupState(
         List<UUID> stale,
         List<UUID> offline) {
 
-    /// Copies the lists.
     public NodeStorageStartupState {
         directories = List.copyOf(directories);
         unverified = List.copyOf(unverified);
@@ -35,10 +38,10 @@ public record NodeStorageStartupState(
         offline = List.copyOf(offline);
     }
 
-    /// Of directories that were opened by one process.
+    /// Combines the states of the directories that this process opened.
     ///
-    /// A further one that was there each time knows every process that the main one knows: each
-    /// writes itself down in all of them before it registers.
+    /// Every process records its incarnation in all its directories before it registers. An extra
+    /// directory is therefore stale if it lacks an incarnation that the main directory has.
     static NodeStorageStartupState of(
             DirectoryStartupState main,
             List<DirectoryStartupState> extra,

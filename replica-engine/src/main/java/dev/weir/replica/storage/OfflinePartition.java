@@ -25,11 +25,13 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/// A partition whose log could not be opened. It is there, so that who asks learns why. It is
-/// opened again when descriptors, memory or space were missing, and when a corrupt log can be
-/// refilled or has been salvaged. Otherwise that takes a restart.
+/// A placeholder for a partition whose log could not be opened. It fails every request with the
+/// reason.
 ///
-/// @param reason for people
+/// The open is retried if it failed for lack of file descriptors, memory or disk space, or once a
+/// corrupt log can be replicated again or has been salvaged. Any other failure requires a restart.
+///
+/// @param reason a human-readable cause
 /// @param isLost whether files of the log are missing or corrupt
 record OfflinePartition(
         TopicIdPartition id, PartitionAssignment assignment, String reason, boolean isLost)

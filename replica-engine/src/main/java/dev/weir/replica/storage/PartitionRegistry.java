@@ -10,24 +10,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The partitions that this node has a copy of.
+/// Looks up the partition replicas hosted on this node, and keeps them in line with the cluster
+/// metadata.
 ///
-/// **Threading:** lookups by any thread, without locks. [#apply] by one thread at a time, the one
-/// that follows the metadata.
+/// Lookups are thread-safe and lock-free. [#apply] must be called by one thread at a time, the one
+/// that applies metadata.
 public interface PartitionRegistry {
 
-    /// The open partition of this id; empty if this node has none.
+    /// Returns this node's replica of a partition, or empty if it has none.
     Optional<Partition> find(TopicIdPartition id);
 
-    /// All open partitions, in no order.
+    /// Returns all replicas on this node, in no particular order.
     Collection<Partition> all();
 
-    /// Makes the directory what the metadata says: opens (in parallel), changes and removes
-    /// partitions. Blocks until the new ones are open. A partition that cannot be opened is there,
+    /// Opens, updates and removes partitions to match the metadata. Opens new partitions in
+    /// parallel and blocks until that is done. A partition that cannot be opened is registered as
     /// offline.
     ///
-    /// @param metadataOffset of the image that the changes lead to
-    /// @param changes in any order, at most one for each partition
+    /// @param metadataOffset the offset of the image that results from the changes
+    /// @param changes at most one change per partition, in any order
     void apply(long metadataOffset, List<ReplicaChange> changes);
 
     /// Returns the salvage steps of a partition, or empty if it is in no usable directory here.
@@ -36,8 +37,9 @@ public interface PartitionRegistry {
     }
 
     /// Records that a directory had an I/O error in an earlier run, which it could not record then.
-    /// Must be called before the first [#apply]. Durable on return; waits for the disk.
+    /// Must be called before the first [#apply]. Blocks on the disk; durable on return.
     default void markUnverified(UUID directoryId) {
-        throw new UnsupportedOperationException("these partitions are in no data directory");
+        throw new UnsupportedOperationException(
+                "this partition registry is not backed by a data directory");
     }
 }

@@ -85,21 +85,22 @@ final class PartitionShutdown {
 
     private static String cause(PartitionStatus status) {
         if (!waitsOnlyForReplicas(status)) {
-            return status.id() + " waits for the local disk";
+            return status.id() + " is waiting for the local disk";
         }
         var followers = status.replicas().stream().filter(id -> id != status.leaderId()).toList();
-        return status.id() + " waits for the replicas on nodes " + followers;
+        return status.id() + " is waiting for the replicas on nodes " + followers;
     }
 
-    /// Waits up to 10 s for tasks that depend on the local disk, and logs an error otherwise.
+    /// Waits up to 10 s for tasks that depend on the local disk, and logs an error if they time out
+    /// or fail.
     ///
-    /// @param subject completes "waited for 3 ..."
+    /// @param subject completes the message "waiting for 3 ..."
     /// @return whether all of them succeeded in time
     static boolean await(String subject, List<CompletableFuture<Void>> tasks) {
         if (!isDoneWithin(tasks, DISK_TIMEOUT_MS)) {
             LOG.error(
-                    "Waited {} ms for {} {}. The stop is not clean, and the next start recovers the"
-                            + " logs. Check whether the disk hangs",
+                    "Timed out after {} ms waiting for {} {}. The shutdown is not clean, so the"
+                            + " next start recovers the logs. Check whether the disk is stalled",
                     DISK_TIMEOUT_MS,
                     tasks.stream().filter(task -> !task.isDone()).count(),
                     subject);
@@ -107,7 +108,7 @@ final class PartitionShutdown {
         }
         var failed = tasks.stream().filter(CompletableFuture::isCompletedExceptionally).findFirst();
         failed.ifPresent(
-                task -> LOG.error("A partition could not be closed in order", task.exceptionNow()));
+                task -> LOG.error("Failed to close a partition cleanly", task.exceptionNow()));
         return failed.isEmpty();
     }
 

@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Replaces corrupt logs with empty ones that the leader refills, and protects the quarantined
-/// files until that is done: the leader may turn out to have lost the same records.
+/// Moves corrupt logs aside (quarantines them) and replaces them with empty logs that are refilled
+/// by replication from the leader. The quarantined files are kept until the refill is complete,
+/// because the leader may turn out to have lost the same records.
 ///
 /// Thread-safe.
 final class QuarantineManager {
@@ -36,7 +37,8 @@ final class QuarantineManager {
         directory.quarantine().pending().forEach(log -> refilling.add(log.partition()));
     }
 
-    /// Opens a partition. A corrupt log is quarantined if another replica leads without it.
+    /// Opens a partition. A corrupt log is quarantined if [QuarantinePolicy#mayQuarantine] allows
+    /// it.
     LocalPartition open(ReplicaChange.Assigned next, RecoveryMode mode, long highWatermark) {
         LocalPartition partition;
         try {
@@ -53,8 +55,8 @@ final class QuarantineManager {
             LOG.atWarn()
                     .addKeyValue("partition", next.id())
                     .log(
-                            "The log is corrupt and is refilled from the leader: {}; its files are"
-                                    + " now in {}",
+                            "The log is corrupt and will be replicated again from the leader: {};"
+                                    + " its files were moved to {}",
                             e.getMessage(),
                             quarantined);
             partition = openLocal(next, mode, highWatermark);
@@ -76,7 +78,8 @@ final class QuarantineManager {
             LOG.atWarn()
                     .addKeyValue("partition", next.id())
                     .log(
-                            "After the failure of its directory ({}): kept offsets {} to {}",
+                            "Recovered the log in mode {} after its data directory failed; kept"
+                                    + " offsets [{}, {})",
                             mode,
                             log.logStartOffset(),
                             log.logEndOffset());
@@ -84,7 +87,8 @@ final class QuarantineManager {
         return new LocalPartition(log, highWatermark, context);
     }
 
-    /// Ends the protection once the replica is in the ISR. Only then does it wait for the disk.
+    /// Ends the protection of the quarantined files once the replica is in the ISR. Blocks on the
+    /// disk only in that case.
     void onAssignment(LocalPartition partition, PartitionAssignment assignment) {
         if (assignment.isr().contains(context.identity().nodeId())
                 && refilling.remove(partition.id())) {
@@ -97,13 +101,14 @@ final class QuarantineManager {
         partition.setRefilling(refilling.contains(partition.id()));
     }
 
-    /// The log was rebuilt from everything that is intact, including the quarantined files.
+    /// Records that the log was rebuilt from all intact data, including the quarantined files.
     void onSalvaged(TopicIdPartition id) {
         refilling.remove(id);
     }
 
-    /// Removes the quarantined logs that are due. A pending one goes only after its partition was
-    /// deleted or reassigned, or when a refill is under way and lacks space. Waits for the disk.
+    /// Deletes the quarantined logs that have expired. A log that is still protected is deleted
+    /// only after its partition was deleted or reassigned, or when its refill has run out of space.
+    /// Blocks on the disk.
     void deleteExpired(PartitionRegistry partitions, StrayPartitionTracker strays) {
         directory
                 .quarantine()

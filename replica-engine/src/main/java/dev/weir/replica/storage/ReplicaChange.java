@@ -6,14 +6,15 @@ import dev.weir.log.LogConfig;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 
-/// One difference between two metadata images, for a partition that this node has a copy of.
+/// A metadata change that affects one partition replica on this node: it is either assigned (or
+/// updated) or removed.
 public sealed interface ReplicaChange {
 
-    /// Which partition changed.
+    /// Returns the partition that changed.
     TopicIdPartition id();
 
-    /// The partition is this node's, new or changed in any way. Applying the same one twice changes
-    /// nothing.
+    /// The partition is newly assigned to this node, or its metadata changed. Applying this change
+    /// is idempotent.
     record Assigned(
             TopicIdPartition id,
             PartitionAssignment assignment,
@@ -21,7 +22,7 @@ public sealed interface ReplicaChange {
             LogConfig logConfig)
             implements ReplicaChange {}
 
-    /// The partition is no longer this node's: its topic was deleted or it moved away. Its files
-    /// are renamed at once and deleted in the background.
+    /// The partition is no longer assigned to this node, because its topic was deleted or it was
+    /// reassigned. Its files are renamed immediately and deleted in the background.
     record Removed(TopicIdPartition id) implements ReplicaChange {}
 }

@@ -3,8 +3,9 @@ package dev.weir.replica.storage;
 
 import java.nio.file.Path;
 
-/// Why a data directory cannot be used. What the disk itself says comes as
-/// [dev.weir.log.LogException], a directory in use by another process included.
+/// Thrown when a data directory cannot be used or formatted because of its contents, for example
+/// because it belongs to another node. I/O errors and a directory locked by another process are
+/// reported as [dev.weir.log.LogException] instead.
 public abstract sealed class StorageException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -39,7 +40,7 @@ public abstract sealed class StorageException extends RuntimeException {
         }
     }
 
-    /// The identity cannot be read.
+    /// The directory's identity file is corrupt.
     public static final class CorruptIdentity extends StorageException {
 
         private static final long serialVersionUID = 1L;
@@ -47,13 +48,13 @@ public abstract sealed class StorageException extends RuntimeException {
         CorruptIdentity(Path path, String reason) {
             super(
                     path
-                            + "/meta.properties is damaged: "
+                            + "/meta.properties is corrupt: "
                             + reason
                             + ": restore the file, or format an empty data.dir");
         }
     }
 
-    /// `format` was asked for a directory that has an identity.
+    /// The directory to be formatted already has an identity.
     public static final class AlreadyFormatted extends StorageException {
 
         private static final long serialVersionUID = 1L;
@@ -61,12 +62,12 @@ public abstract sealed class StorageException extends RuntimeException {
         AlreadyFormatted(Path path) {
             super(
                     path
-                            + " is formatted already: start the node with 'weir server', or name"
-                            + " an empty data.dir");
+                            + " is already formatted: start the node with 'weir server', or set"
+                            + " data.dir to an empty directory");
         }
     }
 
-    /// `format` was asked for a directory without an identity that holds something.
+    /// The directory to be formatted has no identity but is not empty.
     public static final class NotEmpty extends StorageException {
 
         private static final long serialVersionUID = 1L;
@@ -76,11 +77,12 @@ public abstract sealed class StorageException extends RuntimeException {
                     path
                             + " is not empty ("
                             + found
-                            + "): name an empty data.dir, or mount the disk that belongs there");
+                            + "): set data.dir to an empty directory, or mount the disk that"
+                            + " belongs there");
         }
     }
 
-    /// The list of further directories is not what was written.
+    /// The `log-dirs` file, which lists the extra directories, is corrupt.
     public static final class CorruptLogDirs extends StorageException {
 
         private static final long serialVersionUID = 1L;
@@ -88,10 +90,10 @@ public abstract sealed class StorageException extends RuntimeException {
         CorruptLogDirs(Path file, String line) {
             super(
                     file
-                            + " is damaged at '"
+                            + " is corrupt at line '"
                             + line
-                            + "': delete it once all disks of data.extra.dirs are mounted: those"
-                            + " that are not there then are given up");
+                            + "': mount all disks in data.extra.dirs and then delete the file; a"
+                            + " directory that is not mounted at that point is treated as lost");
         }
     }
 
@@ -105,17 +107,17 @@ public abstract sealed class StorageException extends RuntimeException {
                     path
                             + " is a copy of "
                             + original
-                            + ": empty one of them, or take it out of data.extra.dirs");
+                            + ": empty one of them, or remove it from data.extra.dirs");
         }
     }
 
-    /// A further directory that the node had is empty.
+    /// A previously known extra directory is empty.
     public static final class EmptyLogDir extends StorageException {
 
         private static final long serialVersionUID = 1L;
 
         EmptyLogDir(Path path) {
-            super(path + " is empty, and had partitions of this node: mount its disk");
+            super(path + " is empty, but previously held partitions of this node: mount its disk");
         }
     }
 }

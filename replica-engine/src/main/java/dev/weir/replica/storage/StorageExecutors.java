@@ -16,18 +16,20 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// The threads of one data directory. None of them is ever interrupted while it may touch a file:
-/// an interrupt closes the channel under everybody else.
+/// The thread pools of one data directory. Their threads are never interrupted while they may
+/// access a file, because an interrupt closes the file channel for all threads.
 ///
-/// @param workers drain partitions; bounded by the number of partitions, each in line once
-/// @param readers cold reads; refuses when [#MAX_COLD_READS] wait
-/// @param flushes as many threads as flushes run at a time, and one more for each turn that may
-///   follow one
-/// @param recovery opens, closes and removes partitions; bounded by their number
-/// @param background prepares space, unmaps and deletes files
+/// @param workers drains partition mailboxes; the queue is bounded because each partition is in it
+///   at most once
+/// @param readers runs reads that may block on the disk; rejects tasks when [#MAX_COLD_READS] are
+///   queued
+/// @param flushes has one thread per concurrent flush, plus one for each mailbox turn that may
+///   follow a flush
+/// @param recovery opens, closes and removes partitions; the queue is bounded by their number
+/// @param background preallocates space, and unmaps and deletes files
 /// @param cleaner compacts logs
-/// @param timer ticks, must not wait for the disk
-/// @param checkpoints writes checkpoints, waits for the disk
+/// @param timer delivers ticks; must not block on the disk
+/// @param checkpoints writes checkpoints; may block on the disk
 record StorageExecutors(
         ExecutorService workers,
         ExecutorService readers,
@@ -38,12 +40,12 @@ record StorageExecutors(
         ScheduledExecutorService timer,
         ScheduledExecutorService checkpoints) {
 
-    /// Cold reads that may wait for a reader thread.
+    /// The maximum number of disk reads that may be queued for a reader thread.
     static final int MAX_COLD_READS = 1_024;
 
     private static final long IDLE_SECONDS = 10;
 
-    /// How long what was handed in may take at the end.
+    /// How long to wait for each pool's tasks at shutdown.
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(StorageExecutors.class);
@@ -95,7 +97,7 @@ record StorageExecutors(
         return pool;
     }
 
-    /// Stops what comes by itself; what was handed in still runs.
+    /// Stops the periodic tasks and waits for those that are already running or submitted.
     void stopTimers() {
         timer.shutdown();
         awaitTermination("ticks", timer);
@@ -103,7 +105,7 @@ record StorageExecutors(
         awaitTermination("checkpoints", checkpoints);
     }
 
-    /// Lets everything handed in finish, and ends the threads.
+    /// Shuts down the remaining pools and waits for their submitted tasks.
     void stop() {
         for (var pool : List.of(workers, readers, flushes, recovery, cleaner, background)) {
             pool.shutdown();
@@ -116,12 +118,13 @@ record StorageExecutors(
         awaitTermination("background", background);
     }
 
-    /// Threads that do not end in time are left alone: they are daemons, and may touch a file.
+    /// Threads that do not finish in time are not interrupted, because they may be accessing a
+    /// file. They are daemon threads.
     private static void awaitTermination(String name, ExecutorService pool) {
         try {
             if (!pool.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 LOG.warn(
-                        "threads of the data directory did not end in {} s: {}",
+                        "A thread pool of the data directory did not stop within {} s: {}",
                         SHUTDOWN_TIMEOUT_SECONDS,
                         name);
             }

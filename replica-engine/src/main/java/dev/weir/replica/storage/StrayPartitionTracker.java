@@ -19,19 +19,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/// Partitions that have files here, but no place in the metadata: their topic was deleted, or they
-/// moved away, while this node was down.
+/// Finds and deletes stray partitions: those that have files in this data directory but are not
+/// assigned to this node, because they were deleted or reassigned while it was down.
 ///
-/// They are removed only under an image at least as new as this incarnation's registration, and
-/// [#DELETE_DELAY_MS] later: a wrong image must not cost data before a person can have seen it.
+/// A stray is identified only from an image at least as new as this incarnation's registration, and
+/// is deleted [#DELETE_DELAY_MS] later, so that an operator can notice wrong metadata before it
+/// costs data.
 ///
-/// That needs evidence that the metadata once knew them: the directory's [MetadataOrigin]. Without
-/// it they are [OrphanedPartition]s, which only an operator deletes.
+/// Deletion also requires evidence, from the directory's [MetadataOrigin], that the current
+/// metadata once contained the partition. Without it the stray is an [OrphanedPartition], which
+/// only an operator can delete.
 ///
 /// Thread-safe.
 final class StrayPartitionTracker {
 
-    /// From the first sight to the removal: 24 h, monotonic, in milliseconds.
+    /// The time from detecting a stray to deleting it: 24 hours on the monotonic clock.
     static final long DELETE_DELAY_MS = TimeUnit.HOURS.toMillis(24);
 
     private static final Logger LOG = LoggerFactory.getLogger(StrayPartitionTracker.class);
@@ -47,15 +49,17 @@ final class StrayPartitionTracker {
 
     private boolean isClassified;
 
-    /// Hash of the assigned partitions, now and when the origin was last written.
+    /// The hash of the assigned partitions. `recordedHash` is its value when the origin was last
+    /// written.
     private int assignedHash;
 
-    /// Offset of the image that `assignedHash` is from.
+    /// The offset of the image that `assignedHash` is from.
     private long assignedOffset;
 
     private OptionalInt recordedHash = OptionalInt.empty();
 
-    /// @param inOtherDirectory whether the node has the partition, but not in this directory
+    /// @param inOtherDirectory tests whether the node's replica of a partition is in a different
+    ///   directory
     StrayPartitionTracker(
             LogDirectory directory, Clocks clocks, Predicate<TopicIdPartition> inOtherDirectory) {
         this.directory = directory;
@@ -63,7 +67,8 @@ final class StrayPartitionTracker {
         this.inOtherDirectory = inOtherDirectory;
     }
 
-    /// Partitions that have files here; none where the disk does not say.
+    /// Returns the partitions that have files in this directory, or an empty set if it cannot be
+    /// listed.
     Set<TopicIdPartition> onDisk() {
         try {
             return Set.copyOf(directory.partitions());
@@ -71,14 +76,14 @@ final class StrayPartitionTracker {
             LOG.atWarn()
                     .addKeyValue("directory", directory.path())
                     .setCause(e)
-                    .log("The disk does not say which partitions it has");
+                    .log("Failed to list the partitions in the data directory");
             return Set.of();
         }
     }
 
-    /// An image was applied that counts.
+    /// Updates the strays after an image was applied that is at least as new as the registration.
     ///
-    /// @param assigned all partitions that it gives this node
+    /// @param assigned all partitions that the image assigns to this directory
     /// @param metadataOffset the offset of that image
     synchronized void onImageApplied(Set<TopicIdPartition> assigned, long metadataOffset) {
         if (!hasScanned) {
@@ -92,8 +97,9 @@ final class StrayPartitionTracker {
                             .addKeyValue("partition", id)
                             .addKeyValue("directory", directory.path())
                             .log(
-                                    "Files of a partition that this node has in another directory:"
-                                            + " they are not used, and stay");
+                                    "Found files of a partition that this node hosts in another"
+                                            + " data directory; they are not used and will not be"
+                                            + " deleted");
                 } else {
                     firstSeenMs.put(id, clocks.monotonicMs());
                 }
@@ -106,7 +112,7 @@ final class StrayPartitionTracker {
         assignedOffset = metadataOffset;
     }
 
-    /// Whether [#recordOrigin] has anything to do.
+    /// Returns whether [#recordOrigin] has anything to write.
     synchronized boolean isOriginOutdated() {
         return !recordedHash.equals(OptionalInt.of(assignedHash));
     }
@@ -126,7 +132,8 @@ final class StrayPartitionTracker {
         Set<TopicIdPartition> orphansCopy;
         synchronized (this) {
             hash = assignedHash;
-            // The supplier learns of an image only after its assignments were passed to seen().
+            // The supplier reflects an image only after its assignments were passed to
+            // onImageApplied().
             originOffset = Math.max(assignedOffset, offset.getAsLong());
             orphansCopy = new TreeSet<>(orphans);
         }
@@ -153,13 +160,15 @@ final class StrayPartitionTracker {
             } else {
                 LOG.atWarn()
                         .addKeyValue("partition", id)
-                        .log("Files of a partition that is not this node's; kept for 24 h");
+                        .log(
+                                "Found files of a partition that is not assigned to this node; they"
+                                        + " will be deleted in 24 hours");
             }
         }
         isClassified = true;
     }
 
-    /// Whether a partition is an orphan, or it is not yet known which partitions are.
+    /// Returns whether a partition is an orphan, or the orphans have not been determined yet.
     synchronized boolean mayBeOrphan(TopicIdPartition id) {
         return !isClassified || orphans.contains(id);
     }
@@ -185,7 +194,7 @@ final class StrayPartitionTracker {
         }
     }
 
-    /// Removes those whose time has come. Waits for the disk.
+    /// Deletes the strays whose delay has elapsed. Blocks on the disk.
     synchronized void deleteExpired() {
         var nowMs = clocks.monotonicMs();
         firstSeenMs
@@ -201,10 +210,19 @@ final class StrayPartitionTracker {
     private boolean remove(TopicIdPartition id) {
         try {
             directory.delete(id);
-            LOG.atInfo().addKeyValue("partition", id).log("Stray files removed");
+            LOG.atInfo()
+                    .addKeyValue("partition", id)
+                    .log(
+                            "Deleted the files of a partition that is no longer assigned to this"
+                                    + " node");
             return true;
         } catch (LogException e) {
-            LOG.atWarn().addKeyValue("partition", id).setCause(e).log("Stray files stay");
+            LOG.atWarn()
+                    .addKeyValue("partition", id)
+                    .setCause(e)
+                    .log(
+                            "Failed to delete the files of a partition that is no longer assigned"
+                                    + " to this node");
             return false;
         }
     }

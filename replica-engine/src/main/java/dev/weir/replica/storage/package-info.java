@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The data directory of this node: who it belongs to, how it was left, which partitions are in it.
+/// Manages the node's data directories and the partitions in them. `DataDirectories` opens one
+/// `DataDirectory` per configured path and exposes all their partitions as a `PartitionRegistry`,
+/// which follows the cluster metadata.
 ///
-/// Owns the directory lock, the running marker, the checkpoints and the list of open partitions.
-/// Must not see gRPC or protobuf.
+/// This package owns the directory lock, the running marker, the checkpoints, scrubbing and the set
+/// of open partitions. It must not depend on gRPC or protobuf.
 @NullMarked
 package dev.weir.replica.storage;
 

@@ -19,10 +19,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A follower whose leader lacks what it knows to be committed.
+/// Tests a follower whose leader lacks committed records. The follower may truncate them only after
+/// an unclean election.
 class CommittedTruncationTest {
 
-    /// Nine records, the first six committed; epoch 2 wrote 0 to 2, epoch 3 the rest.
+    /// A follower with nine records, the first six committed. Epoch 2 wrote offsets [0, 2), and
+    /// epoch 3 the rest.
     private final ReplicaHarness follower =
             new ReplicaHarness(new RecoveredLogState(0, 9, 9, 3, 6), ReplicaLimits.DEFAULT);
 
@@ -30,7 +32,10 @@ class CommittedTruncationTest {
         follower.log.epochs = new LeaderEpochHistory(List.of(new Entry(2, 0), new Entry(3, 2)));
     }
 
-    /// @param uncleanEpoch the last leader epoch that may have begun without committed records
+    /// Makes the replica a follower and returns the session that it opens.
+    ///
+    /// @param uncleanEpoch the last leader epoch whose leader may have started without committed
+    ///   records
     private ReplicationSessionId follow(int leaderEpoch, int uncleanEpoch) {
         var members = List.of(OTHER, NODE);
         follower.image(

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// What somebody had deleted is not shown, whatever the log has.
+/// Tests that records removed by DeleteRecords cannot be fetched, even while the log still holds
+/// them.
 class DeletedRecordsVisibilityTest {
 
     private static final List<Integer> BOTH = List.of(NODE, OTHER);
@@ -54,14 +55,16 @@ class DeletedRecordsVisibilityTest {
         delete(replica, alone(1), new DeletionBoundary(7, 1));
 
         assertThat(replica.replica.view().startOffset(0)).isEqualTo(7);
-        assertThat(replica.replica.view().startOffset(8)).as("retention goes on").isEqualTo(8);
+        assertThat(replica.replica.view().startOffset(8))
+                .as("retention advanced past the deletion")
+                .isEqualTo(8);
         assertThat(fetch(replica, 6)).isEqualTo(new FetchDecision.OutOfRange());
         assertThat(fetch(replica, 7)).isEqualTo(new FetchDecision.Read(10));
     }
 
     @Test
     void newLeaderRaisesHighWatermarkToDeletionEnd() {
-        // given: it was told of a high watermark of 2 when it followed
+        // given: the replica learned a high watermark of 2 as a follower
         var replica =
                 new ReplicaHarness(new RecoveredLogState(0, 10, 10, 1, 2), ReplicaLimits.DEFAULT);
 
@@ -75,7 +78,7 @@ class DeletedRecordsVisibilityTest {
 
     @Test
     void keepsRecordsOfLaterEpochBelowDeletionEnd() {
-        // given: an unclean election chose a log that ends below the deletion
+        // given: an unclean election chose a replica whose log ends below the deletion boundary
         var replica =
                 new ReplicaHarness(new RecoveredLogState(0, 4, 4, 1, 0), ReplicaLimits.DEFAULT);
         delete(replica, alone(2), new DeletionBoundary(7, 1));

@@ -7,7 +7,8 @@ import dev.weir.log.producer.SequenceCheck;
 
 import java.nio.ByteBuffer;
 
-/// A log that is a few numbers.
+/// A [LogQuery] for tests that has a start offset, leader epochs and producer state, but no
+/// records.
 final class FakeLogQuery implements LogQuery {
 
     private final ProducerStates producers;

@@ -14,13 +14,14 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// What a follower shows to readers that are near, and when it sends them to its leader.
+/// Tests fetching from a follower (KIP-392): which records it serves, and when it redirects the
+/// consumer to the leader.
 class FollowerFetchTest {
 
     private static final FetchDecision NOT_LEADER =
             new FetchDecision.Rejected(new NotLeaderHint(OTHER, 5));
 
-    /// Holds 0 to 9, and knows of 2 that they are committed.
+    /// A follower with offsets [0, 9) and a high watermark of 2.
     private final ReplicaHarness follower =
             new ReplicaHarness(new RecoveredLogState(0, 9, 9, 3, 2), ReplicaLimits.DEFAULT);
 
@@ -96,7 +97,7 @@ class FollowerFetchTest {
     @Test
     void rejectsFetchOutsideIsr() {
         push(follow(5, List.of(OTHER)), 9, 0, 2);
-        // It has caught up, and may join.
+        // The follower has caught up and may join the ISR.
         push(opened(), 9, 0, 2);
         assertThat(checkFetch(0)).isEqualTo(NOT_LEADER);
 

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// The leader's side: which sessions are taken, and what of them counts.
+/// Tests the leader's side of replication: which follower sessions it accepts, and which
+/// acknowledgements count toward the high watermark.
 class FollowerSessionManagerTest {
 
     private static final UUID NEXT_INCARNATION = new UUID(101, OTHER);
@@ -51,7 +52,7 @@ class FollowerSessionManagerTest {
                 DeletionBoundary.NONE);
     }
 
-    /// Three records in the log, none of them flushed here.
+    /// Appends three records to the leader's log without flushing them.
     private void threeRecords() {
         leader.produce("a", plain(3), Acks.ALL);
     }
@@ -341,7 +342,9 @@ class FollowerSessionManagerTest {
         leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
         assertThat(leader.take(ReplicaEffect.ForcePush.class)).hasSize(1);
         leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
-        assertThat(leader.take(ReplicaEffect.ForcePush.class)).as("it was lost").hasSize(1);
+        assertThat(leader.take(ReplicaEffect.ForcePush.class))
+                .as("an unacknowledged push is retried")
+                .hasSize(1);
         leader.ack(OTHER, 7, 1, 3, 3);
 
         assertThat(leader.replica.view().wantsTicks()).isFalse();

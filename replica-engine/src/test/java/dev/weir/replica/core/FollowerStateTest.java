@@ -21,10 +21,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// The follower's side: sessions, truncation, pushes, acknowledgements.
+/// Tests the follower's side of replication: sessions, truncation, pushes and acknowledgements.
 class FollowerStateTest {
 
-    /// Epoch 2 wrote 0 to 4, epoch 3 wrote 4 to 9.
+    /// A follower in whose log epoch 2 wrote offsets [0, 4) and epoch 3 wrote [4, 9).
     private final ReplicaHarness follower =
             new ReplicaHarness(new RecoveredLogState(0, 9, 9, 3, 2), ReplicaLimits.DEFAULT);
 
@@ -79,7 +79,7 @@ class FollowerStateTest {
         return follower.replica.view().logEndOffset();
     }
 
-    // ---- opening
+    // ---- opening sessions
 
     @Test
     void opensSessionOnLaneMatchingIsrMembership() {
@@ -232,7 +232,7 @@ class FollowerStateTest {
                 .isGreaterThan(first.number());
     }
 
-    // ---- acknowledging
+    // ---- acknowledgements
 
     @Test
     void acknowledgesNothingBeforeFirstPush() {
@@ -475,7 +475,8 @@ class FollowerStateTest {
 
         follower.step(new ReplicaEvent.Truncated(4));
 
-        // Nothing is left to be flushed that could tell that there is space.
+        // After the truncation there is nothing to flush, so no successful flush can clear the
+        // disk-full state.
         follower.image(ledBy(NODE, 6, 6, true), config(Durability.FSYNC, 1));
         follower.produce("a", plain(1), Acks.LEADER);
         assertThat(follower.outcome("a")).containsInstanceOf(ProduceOutcome.Accepted.class);

@@ -16,14 +16,15 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// A topic changes from `replicated` to `fsync`: when its leader may say that all members have it.
+/// Tests when a leader confirms that all ISR and ELR members have flushed their records, after a
+/// topic's durability changes from `replicated` to `fsync`.
 class FsyncConfirmationTrackerTest {
 
     private static final List<Integer> ALL = List.of(NODE, OTHER, 3);
 
     private final ReplicaHarness leader = new ReplicaHarness();
 
-    /// The other is in the ISR, node 3 in the ELR.
+    /// Returns an assignment with `NODE` and `OTHER` in the ISR and node 3 in the ELR.
     private static PartitionAssignment state(
             int leaderEpoch, int partitionEpoch, boolean unconfirmed) {
         return new PartitionAssignment(
@@ -59,7 +60,7 @@ class FsyncConfirmationTrackerTest {
         leader.flush();
         leader.ack(OTHER, 7, 1, 2, 2);
         leader.tick(1);
-        assertThat(reports()).as("without the ELR").isEmpty();
+        assertThat(reports()).as("the ELR member has not flushed").isEmpty();
 
         leader.ack(3, 7, 1, 2, 2);
         leader.tick(1);
@@ -123,7 +124,7 @@ class FsyncConfirmationTrackerTest {
         leader.image(state(2, 3, true), config(Durability.FSYNC, 1));
 
         leader.tick(1);
-        assertThat(reports()).as("no end is known in the new epoch").isEmpty();
+        assertThat(reports()).as("follower offsets are unknown in the new epoch").isEmpty();
         leader.open(OTHER, 8, 2, 2, 1);
         leader.open(3, 8, 2, 2, 1);
         leader.ack(OTHER, 8, 2, 2, 2);

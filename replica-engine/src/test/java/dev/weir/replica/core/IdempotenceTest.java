@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.TimeUnit;
 
+/// Tests the leader's handling of idempotent producers: duplicates, sequence gaps, fencing by
+/// producer epoch, and expiry.
 class IdempotenceTest {
 
     private static final long PID = 7;
@@ -157,7 +159,7 @@ class IdempotenceTest {
         replica.produce("other", sequenced(PID + 1, 0, 0, 1), Acks.ALL);
 
         assertThat(replica.outcome("sixth"))
-                .contains(new ProduceOutcome.Overloaded("unanswered batches of one producer"));
+                .contains(new ProduceOutcome.Overloaded("pending batches per producer"));
         replica.flush();
         assertThat(replica.receipt("retry").duplicate()).isTrue();
         assertThat(replica.receipt("other").baseOffset()).isEqualTo(5);

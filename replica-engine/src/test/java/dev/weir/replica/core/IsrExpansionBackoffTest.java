@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/// When a leader proposes a follower again that the controller did not take.
+/// Tests when a leader proposes a follower for the ISR again after the controller rejected it.
 class IsrExpansionBackoffTest {
 
     private static final int THIRD = 3;
 
     private final ReplicaHarness leader = new ReplicaHarness();
 
-    /// Images as the controller makes them.
+    /// The current partition epoch, incremented as the controller would.
     private int partitionEpoch = 1;
 
     private void image(List<Integer> isr, boolean isOtherEligible) {
@@ -65,9 +65,10 @@ class IsrExpansionBackoffTest {
         return leader.take(ReplicaEffect.ProposeIsr.class);
     }
 
-    /// The one proposal that is made is refused, and so is all that it asked for over.
+    /// Rejects the latest proposal as ineligible, then accepts the leader's follow-up proposal of
+    /// the unchanged `isr`.
     ///
-    /// @return whom it named
+    /// @return the node ids in the rejected proposal
     private List<Integer> reject(List<Integer> isr) {
         return reject(proposals().getLast(), isr);
     }
@@ -101,7 +102,7 @@ class IsrExpansionBackoffTest {
 
         var waitsMs = new ArrayList<Long>();
         for (int rejections = 0; rejections < 7; rejections++) {
-            // Of each wait the first part is over with the refusal.
+            // `reject` has already advanced the clock by this much.
             long waitedMs = IsrProposalTracker.RETRY_MS;
             var pending = proposals();
             while (pending.isEmpty()) {
@@ -168,7 +169,8 @@ class IsrExpansionBackoffTest {
         synced(OTHER, 7);
         leader.open(THIRD, 7, 1, ReplicationLane.IN_SYNC, 0, -1);
         image(List.of(NODE), true);
-        // The first that may join is proposed at once, the other with the next proposal.
+        // The first eligible follower is proposed immediately, and the second with the next
+        // proposal.
         partitionEpoch++;
         proposals();
         leader.ack(THIRD, 7, 1, 0, 0);

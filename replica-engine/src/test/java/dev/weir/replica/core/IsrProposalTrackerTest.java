@@ -20,7 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// Who is proposed for the ISR, and what a proposal holds back until its end is known.
+/// Tests which ISR changes a leader proposes, and how a pending proposal holds back the high
+/// watermark until its outcome is known.
 class IsrProposalTrackerTest {
 
     private static final List<Integer> ALL = List.of(NODE, OTHER, 3);
@@ -72,7 +73,8 @@ class IsrProposalTrackerTest {
         return proposals.getFirst();
     }
 
-    /// ISR of the leader and node 3; the other has joined as far as it is concerned.
+    /// Starts with the leader and node 3 in the ISR, lets `OTHER` catch up, and returns the
+    /// proposal to add it.
     private ReplicaEffect.ProposeIsr joining() {
         image(1, List.of(NODE, 3));
         syncedFollower(3, 0);
@@ -80,7 +82,7 @@ class IsrProposalTrackerTest {
         return proposal();
     }
 
-    /// One record that the leader and node 3 hold, and the joining follower does not.
+    /// Writes one record that the leader and node 3 have, but the joining follower lacks.
     private void recordWithoutTheJoiner() {
         leader.produce("a", plain(1), Acks.ALL);
         leader.flush();
@@ -165,7 +167,8 @@ class IsrProposalTrackerTest {
         assertThat(next.proposalNumber()).isGreaterThan(proposal.proposalNumber());
         leader.ack(3, 7, 1, 1, 1);
         assertThat(leader.highWatermark()).isZero();
-        // What was accepted raises the partition epoch: now the first one can never be committed.
+        // The accepted proposal raises the partition epoch, so the first one can no longer be
+        // committed.
         leader.step(
                 new ReplicaEvent.IsrResponse(
                         next.proposalNumber(),
@@ -200,8 +203,8 @@ class IsrProposalTrackerTest {
         assertThat(leader.highWatermark()).isZero();
     }
 
-    /// `min.insync.replicas` was raised to 3, which this leader does not know yet: the controller
-    /// keeps the member that left electable, and it lacks the record.
+    /// `min.insync.replicas` was raised to 3, but this leader's metadata does not show it yet. The
+    /// controller keeps the removed member in the ELR, although it lacks the records.
     @Test
     void nonEmptyElrHoldsBackHighWatermark() {
         allInSyncAndTwoRecords();
@@ -281,7 +284,7 @@ class IsrProposalTrackerTest {
         assertThat(leader.highWatermark()).isZero();
     }
 
-    // ---- joining
+    // ---- ISR expansion
 
     @Test
     void doesNotAddFollowerBelowHighWatermark() {
@@ -373,7 +376,7 @@ class IsrProposalTrackerTest {
         assertThat(proposals()).hasSize(1);
     }
 
-    // ---- lagging
+    // ---- ISR shrinking
 
     private void allInSyncAndTwoRecords() {
         image(1, ALL);
@@ -493,7 +496,7 @@ class IsrProposalTrackerTest {
         leader.produce("a", plain(2), Acks.ALL);
         leader.tick(1);
         assertThat(proposals()).isEmpty();
-        // Nor when a follower that was caught up opens another session.
+        // Idle time is not lag either when a caught-up follower opens a new session.
         leader.flush();
         leader.ack(3, 7, 1, 2, 2);
         leader.ack(OTHER, 7, 1, 2, 2);
@@ -558,7 +561,8 @@ class IsrProposalTrackerTest {
         leader.tick(LAG_MS + 1);
         var removal = proposal();
 
-        // Below the minimum the high watermark stands still, where the lagging one has reached it.
+        // Below the minimum ISR size the high watermark stops, at an offset that the lagging
+        // follower has already reached.
         leader.step(
                 new ReplicaEvent.IsrResponse(
                         removal.proposalNumber(),

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
+/// Tests how a leader serves, delays or rejects a fetch, depending on its offset and the high
+/// watermark.
 class LeaderFetchTest {
 
     private final ReplicaHarness replica = leading();

@@ -11,9 +11,12 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
+/// Tests how a leader uses leader epochs to decide whether a follower's log matches its own, has
+/// diverged, or must be reset.
 class LogComparisonTest {
 
-    /// Epoch 2 wrote 0 to 10, epoch 5 wrote 10 to 20.
+    /// Compares with a leader's log in which epoch 2 wrote offsets [`logStart`, 10) and epoch 5
+    /// wrote [10, 20).
     private static LogComparison compare(long logStart, long fetchOffset, int lastEpoch) {
         return compare(
                 logStart,

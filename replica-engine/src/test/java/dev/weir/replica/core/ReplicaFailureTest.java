@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
+/// Tests the replica state machine on a full disk, a log failure, an invariant violation, shutdown
+/// and restart.
 class ReplicaFailureTest {
 
     @Test
@@ -50,7 +52,7 @@ class ReplicaFailureTest {
         replica.step(new ReplicaEvent.AppendRejected("no room"));
         assertThat(replica.flushRequested).isTrue();
 
-        // That flush finds no room either: it is tried again until one does.
+        // That flush also fails for lack of space, so it is retried until it succeeds.
         replica.flushRequested = false;
         replica.step(new ReplicaEvent.FlushRejected("no room"));
         assertThat(replica.replica.view().wantsTicks()).isTrue();
@@ -144,7 +146,7 @@ class ReplicaFailureTest {
                 .isEqualTo(new FetchDecision.Offline("flush failed"));
     }
 
-    /// This node alone is in sync, and nobody leads.
+    /// Returns an assignment with no leader and only this node in the ISR.
     private static PartitionAssignment leaderless(int epoch) {
         return assignment(
                 PartitionAssignment.NO_LEADER, epoch, epoch, List.of(NODE), List.of(NODE));

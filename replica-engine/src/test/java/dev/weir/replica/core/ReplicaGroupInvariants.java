@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// What must hold in a [ReplicaGroupSimulation]: the letters are those of the invariants that the
-/// cluster's simulator prints.
+/// Checks the invariants of a [ReplicaGroupSimulation]. The letters in its messages are the
+/// invariant ids of the cluster simulator.
 final class ReplicaGroupInvariants {
 
     private final Map<Integer, SimulatedReplicaNode> nodes;
@@ -29,7 +29,7 @@ final class ReplicaGroupInvariants {
         if (outcome instanceof ProduceOutcome.Accepted(var receipt)) {
             var other = acked.putIfAbsent(receipt.baseOffset(), recordId);
             if (other != null) {
-                throw violation("two records acknowledged at " + receipt.baseOffset());
+                throw violation("two records were acknowledged at offset " + receipt.baseOffset());
             }
         }
     }
@@ -45,23 +45,27 @@ final class ReplicaGroupInvariants {
             for (var offset = Math.max(node.start, known - 20); offset < highWatermark; offset++) {
                 if (committed.get(offset) != null
                         && committed.get(offset) != node.at(offset).id()) {
-                    throw violation("A2 another record is committed at " + offset);
+                    throw violation("A2 a different record is committed at offset " + offset);
                 }
             }
             if (known < highWatermark) {
-                checkMembers("high watermark of " + node.id);
+                checkMembers("a high watermark advance on node " + node.id);
             }
             if (view.role().leaderEpoch() == controller.leaderEpoch) {
                 for (var entry : committed.tailMap(node.start).entrySet()) {
                     if (!node.holds(entry.getKey(), entry.getValue())) {
-                        throw violation("A1 leader " + node.id + " lacks " + entry.getKey());
+                        throw violation(
+                                "A1 leader "
+                                        + node.id
+                                        + " lacks committed offset "
+                                        + entry.getKey());
                     }
                 }
             }
         }
     }
 
-    /// Every member of ISR and ELR holds everything committed.
+    /// Checks that every ISR and ELR member holds the last committed record.
     void checkMembers(String when) {
         if (committed.isEmpty()) {
             return;
@@ -76,7 +80,7 @@ final class ReplicaGroupInvariants {
                 throw violation(
                         "member "
                                 + member
-                                + " lacks "
+                                + " lacks committed offset "
                                 + last.getKey()
                                 + " after "
                                 + when
@@ -92,7 +96,7 @@ final class ReplicaGroupInvariants {
         if (controller.leader == PartitionAssignment.NO_LEADER
                 || controller.isr.size() < nodes.size()) {
             throw violation(
-                    "H leader "
+                    "H the partition did not recover: leader "
                             + controller.leader
                             + ", isr "
                             + controller.isr
@@ -102,26 +106,32 @@ final class ReplicaGroupInvariants {
         var leader = Objects.requireNonNull(nodes.get(controller.leader));
         var view = leader.replica().view();
         if (view.highWatermark() != leader.end()) {
-            throw violation("H high watermark " + view.highWatermark() + " of " + leader.end());
+            throw violation(
+                    "H high watermark "
+                            + view.highWatermark()
+                            + " did not reach log end offset "
+                            + leader.end());
         }
         for (var node : nodes.values()) {
             if (node.replica().view().highWatermark() != view.highWatermark()) {
-                throw violation("H node " + node.id + " has not heard the high watermark");
+                throw violation(
+                        "H node " + node.id + " has not received the leader's high watermark");
             }
         }
         for (var entry : acked.entrySet()) {
             var other = committed.get(entry.getKey());
             if (other != null && !other.equals(entry.getValue())) {
-                throw violation("A1 acknowledged record changed at " + entry.getKey());
+                throw violation("A1 the acknowledged record changed at offset " + entry.getKey());
             }
             for (var node : nodes.values()) {
                 if (!node.holds(entry.getKey(), entry.getValue())) {
-                    throw violation("A1 node " + node.id + " lacks " + entry.getKey());
+                    throw violation(
+                            "A1 node " + node.id + " lacks acknowledged offset " + entry.getKey());
                 }
             }
         }
         if (controller.unconfirmed) {
-            throw violation("H durability is not proved");
+            throw violation("H the change to durability fsync was never confirmed");
         }
     }
 }

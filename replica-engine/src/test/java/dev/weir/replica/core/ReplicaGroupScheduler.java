@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
-/// Virtual time of a [ReplicaGroupSimulation], and the net between its nodes (node 0 is the
-/// controller).
+/// Provides the virtual clock and the faulty network of a [ReplicaGroupSimulation]. Node 0 is the
+/// controller.
 final class ReplicaGroupScheduler {
 
     private record Event(long atMs, long order, Runnable run) {}
@@ -80,7 +80,8 @@ final class ReplicaGroupScheduler {
         partitioned[to][from] = both;
     }
 
-    /// Delivers, or loses, delays or repeats, something; lanes keep the order of what is not late.
+    /// Sends a message, which may be dropped, delayed or duplicated. Messages that are not delayed
+    /// stay in order within their lane.
     void send(int from, int to, String lane, Runnable arrive) {
         if (partitioned[from][to] || chance(dropPerMille)) {
             return;

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// Three replicas, a controller and everything that can go wrong between them, in virtual time: the
-/// same seed does the same. Fails with what was broken.
+/// Simulates three replica state machines and a controller in virtual time, with crashes and
+/// network faults. A run is determined by its seed, and throws an `AssertionError` that names the
+/// first violated invariant.
 final class ReplicaGroupSimulation {
 
     private static final long FAULTS_MS = 12_000;
@@ -201,7 +202,7 @@ final class ReplicaGroupSimulation {
         }
     }
 
-    /// One end, the other, or both notice that a link broke.
+    /// Breaks a link. Each end is notified independently, and may not be notified at all.
     private void breakLink(int one, int other) {
         var lane = random.nextBoolean() ? ReplicationLane.IN_SYNC : ReplicationLane.CATCHING_UP;
         for (var pair : List.of(List.of(one, other), List.of(other, one))) {
@@ -218,7 +219,8 @@ final class ReplicaGroupSimulation {
         }
     }
 
-    /// Retention: below the high watermark and below every in-sync replica's durable end.
+    /// Advances the leader's log start offset, at most to the high watermark and to every in-sync
+    /// replica's durable end offset.
     private void applyRetention(int id) {
         var node = node(id);
         if (!node.up || node.truncating) {
@@ -243,7 +245,7 @@ final class ReplicaGroupSimulation {
         NODES.forEach(id -> scheduler.schedule(random.nextInt(40), () -> boot(id)));
     }
 
-    // ---- what happens without faults
+    // ---- normal operation
 
     private void produce() {
         scheduler.schedule(5 + random.nextInt(30), this::produce);
@@ -289,7 +291,7 @@ final class ReplicaGroupSimulation {
         }
     }
 
-    // ---- the shell
+    // ---- executing effects
 
     private void step(SimulatedReplicaNode node, ReplicaEvent event) {
         var appended = false;
@@ -298,7 +300,10 @@ final class ReplicaGroupSimulation {
                 case ReplicaEffect.Append(var ticket, long baseOffset, int leaderEpoch, _) -> {
                     if (baseOffset != node.end()) {
                         throw ReplicaGroupInvariants.violation(
-                                "append at " + baseOffset + " of a log to " + node.end());
+                                "append at offset "
+                                        + baseOffset
+                                        + ", but the log ends at "
+                                        + node.end());
                     }
                     node.append(
                             new SimulatedReplicaNode.SimRecord(
@@ -308,7 +313,10 @@ final class ReplicaGroupSimulation {
                 case ReplicaEffect.AppendReplicated(var batches, long baseOffset) -> {
                     if (baseOffset != node.end()) {
                         throw ReplicaGroupInvariants.violation(
-                                "push at " + baseOffset + " of a log to " + node.end());
+                                "push at offset "
+                                        + baseOffset
+                                        + ", but the log ends at "
+                                        + node.end());
                     }
                     ((SimulatedReplicaNode.Pushed) batches).records().forEach(node::append);
                     appended = true;
@@ -347,7 +355,7 @@ final class ReplicaGroupSimulation {
                 }
                 case ReplicaEffect.ReportIncompleteLeader retained ->
                         throw ReplicaGroupInvariants.violation(
-                                "a leader lacks what was committed: " + retained);
+                                "a leader lacks committed records: " + retained);
                 case ReplicaEffect.AdvancePushWindow _,
                         ReplicaEffect.ReportCommittedTruncation _,
                         ReplicaEffect.ReleasePushed _,
@@ -479,7 +487,7 @@ final class ReplicaGroupSimulation {
                     if (node.up && node.incarnation.equals(incarnation)) {
                         node.truncating = false;
                         var done = work.get();
-                        invariants.checkMembers("cut of " + node.id);
+                        invariants.checkMembers("a truncation on node " + node.id);
                         step(node, done);
                     }
                 });
@@ -493,7 +501,7 @@ final class ReplicaGroupSimulation {
                 "c",
                 () -> {
                     var outcome = controller.alter(node.id, incarnation, proposal);
-                    invariants.checkMembers("proposal of " + node.id);
+                    invariants.checkMembers("an ISR proposal from node " + node.id);
                     scheduler.send(
                             0,
                             node.id,

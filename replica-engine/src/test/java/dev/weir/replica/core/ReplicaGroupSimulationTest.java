@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/// The rules of replication together, over many random histories. One seed again:
-/// `-Dreplica.group.from=SEED -Dreplica.group.seeds=1`.
+/// Tests the replication protocol as a whole by running [ReplicaGroupSimulation] with many seeds.
+/// To rerun one seed, pass `-Dreplica.group.from=SEED -Dreplica.group.seeds=1`.
 class ReplicaGroupSimulationTest {
 
     private static final long FROM = Long.getLong("replica.group.from", 1);

@@ -17,8 +17,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/// A replica over a log that is a few numbers: appends succeed at once unless held, flushes when a
-/// test says so.
+/// Drives one [ReplicaStateMachine] over a [FakeLogQuery] and records its effects. Appends complete
+/// immediately unless `holdAppends` is set. Flushes complete only when the test calls [#flush].
 final class ReplicaHarness {
 
     static final int NODE = 1;
@@ -60,7 +60,7 @@ final class ReplicaHarness {
                         limits);
     }
 
-    /// This node alone, leading in epoch 1.
+    /// Returns a harness whose node is the only replica and the leader in epoch 1.
     static ReplicaHarness leading() {
         var harness = new ReplicaHarness();
         harness.image(alone(1), PartitionConfig.DEFAULT);
@@ -71,7 +71,7 @@ final class ReplicaHarness {
         return assignment(NODE, leaderEpoch, leaderEpoch, List.of(NODE), List.of(NODE));
     }
 
-    /// Every replica's node is registered and live.
+    /// Returns an assignment in which every replica's node is registered and live.
     static PartitionAssignment assignment(
             int leaderId,
             int leaderEpoch,
@@ -112,7 +112,7 @@ final class ReplicaHarness {
         return new BatchSummary(producerId, (short) epoch, baseSequence, recordCount, WALL_MS);
     }
 
-    /// Batches that a leader pushes.
+    /// Fake pushed batches, which have only a record count and a leader epoch.
     static final class Pushed implements PushedBatches {
         final int records;
         final int epoch;
@@ -147,7 +147,7 @@ final class ReplicaHarness {
         step(new ReplicaEvent.Received(fromNode, message));
     }
 
-    /// A follower in the ISR, or one that has caught up, opens a session.
+    /// Delivers a follower's request to open a session on the in-sync lane.
     void open(int node, long number, int leaderEpoch, long fetchOffset, int lastEpoch) {
         open(node, number, leaderEpoch, ReplicationLane.IN_SYNC, fetchOffset, lastEpoch);
     }
@@ -186,20 +186,21 @@ final class ReplicaHarness {
     void tick(long laterMs) {
         long endMs = nowMs + laterMs;
         do {
-            // A longer gap would be a pause of the replica's process.
+            // The replica would treat a longer gap between ticks as a process pause.
             nowMs = Math.min(endMs, nowMs + FollowerSessionManager.PAUSE_MS);
             step(new ReplicaEvent.Tick());
         } while (nowMs < endMs);
     }
 
-    /// Effects of a kind since the last question for that kind.
+    /// Removes and returns the recorded effects of the given type.
     <T extends ReplicaEffect> List<T> take(Class<T> kind) {
         var found = otherEffects.stream().filter(kind::isInstance).map(kind::cast).toList();
         otherEffects.removeIf(kind::isInstance);
         return found;
     }
 
-    /// Messages of a kind sent since the last question.
+    /// Returns the messages of the given type that were sent since the last call. Discards the sent
+    /// messages of all other types.
     <T extends ReplicaMessage> List<T> sent(Class<T> kind) {
         return take(ReplicaEffect.Send.class).stream()
                 .map(ReplicaEffect.Send::message)
@@ -234,7 +235,7 @@ final class ReplicaHarness {
                         new Ticket(name), offset, OptionalInt.empty(), allowFollower));
     }
 
-    /// Everything appended is on stable storage.
+    /// Completes a flush of everything appended so far.
     void flush() {
         flushRequested = false;
         step(new ReplicaEvent.FlushDone(endOffset));
@@ -271,11 +272,11 @@ final class ReplicaHarness {
 
     private void recordOutcome(String name, ProduceOutcome outcome) {
         if (outcomes.put(name, outcome) != null) {
-            throw new AssertionError(name + " was answered twice");
+            throw new AssertionError(name + " was completed twice");
         }
     }
 
-    /// All appends asked for are in the log.
+    /// Completes all requested appends.
     void completeAppends() {
         for (var append : appends) {
             if (append.baseOffset() < endOffset) {
@@ -304,7 +305,7 @@ final class ReplicaHarness {
         if (outcomes.get(name) instanceof ProduceOutcome.Accepted(ProduceReceipt receipt)) {
             return receipt;
         }
-        throw new AssertionError(name + " was answered " + outcomes.get(name));
+        throw new AssertionError(name + " was not accepted: " + outcomes.get(name));
     }
 
     Optional<ProduceOutcome> outcome(String name) {

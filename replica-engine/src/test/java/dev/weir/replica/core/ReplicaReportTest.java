@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// What a replica tells whoever asks why its partition is as it is.
+/// Tests the diagnostic [ReplicaReport]: each replica's offsets, lag and session, and the disk-full
+/// flag.
 class ReplicaReportTest {
 
     private final ReplicaHarness leader = new ReplicaHarness();

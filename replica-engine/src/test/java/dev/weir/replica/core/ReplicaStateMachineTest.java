@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
+/// Tests when [ReplicaStateMachine] completes or rejects produce requests, for each acks level and
+/// durability and across metadata changes.
 class ReplicaStateMachineTest {
 
     @Test
@@ -155,7 +157,8 @@ class ReplicaStateMachineTest {
 
         assertThat(replica.outcome("a")).isEmpty();
         assertThat(replica.highWatermark()).isZero();
-        // It left the in-sync set: what the others have is committed.
+        // The follower leaves the ISR, so the records that the remaining members have are
+        // committed.
         replica.image(
                 assignment(NODE, 1, 2, List.of(NODE, OTHER), List.of(NODE)),
                 config(Durability.FSYNC, 1));
@@ -297,7 +300,7 @@ class ReplicaStateMachineTest {
         replica.produce("c", plain(1), Acks.ALL);
 
         assertThat(replica.outcome("c"))
-                .contains(new ProduceOutcome.Overloaded("unanswered produces"));
+                .contains(new ProduceOutcome.Overloaded("pending produce requests"));
         replica.flush();
         replica.produce("d", plain(1), Acks.ALL);
         assertThat(replica.outcome("d")).isEmpty();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// What the high watermark of a replicated partition counts.
+/// Tests which replica offsets determine the high watermark of a partition with several replicas.
 class ReplicatedHighWatermarkTest {
 
     private static final List<Integer> BOTH = List.of(NODE, OTHER);

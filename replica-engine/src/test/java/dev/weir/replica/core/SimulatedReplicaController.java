@@ -10,7 +10,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The controller of a [ReplicaGroupSimulation]: one partition's state, changed by compare-and-set.
+/// The controller of a [ReplicaGroupSimulation]. Holds one partition's state and changes it by
+/// compare-and-set.
 final class SimulatedReplicaController {
 
     private final List<Integer> nodes;
@@ -38,7 +39,8 @@ final class SimulatedReplicaController {
         this.isr = new TreeSet<>(nodes);
     }
 
-    /// What members hold at least of what is committed.
+    /// Returns the durability with which ISR and ELR members are guaranteed to hold committed
+    /// records.
     Durability memberDurability() {
         return unconfirmed ? Durability.REPLICATED : durability;
     }

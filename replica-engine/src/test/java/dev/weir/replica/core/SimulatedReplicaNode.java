@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// One node of a [ReplicaGroupSimulation]: a log in memory, what of it is durable, and the replica
-/// over it.
+/// One node of a [ReplicaGroupSimulation]: an in-memory log, its durable end offset, and the
+/// replica state machine.
 final class SimulatedReplicaNode implements LogQuery {
 
-    /// A record, which is a batch of its own.
+    /// A record. Each one is a separate batch.
     record SimRecord(int epoch, int id) {}
 
-    /// Records on their way to a follower.
+    /// Records in transit to a follower.
     record Pushed(List<SimRecord> records) implements PushedBatches {
 
         @Override
@@ -35,11 +35,11 @@ final class SimulatedReplicaNode implements LogQuery {
 
         @Override
         public void release() {
-            // Nothing is counted here.
+            // The simulation does not track memory.
         }
     }
 
-    /// What is being pushed to a follower.
+    /// The state of the push stream to one follower.
     static final class PushState {
         final ReplicaEffect.StartPush target;
         final int leaderEpoch;
@@ -55,14 +55,14 @@ final class SimulatedReplicaNode implements LogQuery {
 
     final int id;
 
-    // The disk.
+    // State on disk.
     long start;
     final ArrayList<SimRecord> records = new ArrayList<>();
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
     long durable;
     long savedHighWatermark;
 
-    // The process.
+    // State of the process.
     boolean up;
     UUID incarnation = new UUID(0, 0);
     @Nullable ReplicaStateMachine replica;

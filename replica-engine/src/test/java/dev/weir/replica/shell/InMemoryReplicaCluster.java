@@ -25,29 +25,30 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Replicas of one partition on several nodes, everything on the test's thread: links carry what
-/// they are told to carry, and a controller that accepts every in-sync set.
+/// Runs the replicas of one partition on several in-memory nodes, all on the test's thread. The
+/// test controls message delivery, and a fake controller accepts every ISR proposal that is not
+/// stale.
 public final class InMemoryReplicaCluster {
 
     private static final int MAX_STEPS = 100_000;
 
     public final TreeMap<Integer, InMemoryReplicaNode> nodes = new TreeMap<>();
 
-    /// What was delivered, in order.
+    /// The delivered messages, in order.
     public final List<ReplicaMessage> delivered = new ArrayList<>();
 
-    /// Bytes that a link was given and has not given back.
+    /// The bytes of pushes that were sent but not yet released by their link.
     public int bytesHeld;
 
-    // Of pushes that are no slices of a mapping.
+    // The backing arrays of pushes that were sent from the heap rather than from a mapped file.
     final List<byte[]> pushedArrays = new ArrayList<>();
 
     int peakBytesHeld;
 
-    /// Pushes that were received and not given back.
+    /// The number of pushes that were received but not yet released.
     int pushesHeld;
 
-    /// What nodes that are started from now on take from clients.
+    /// The maximum size of a client's batch on nodes that are started later.
     int maxBatchBytes = PartitionContext.MAX_BATCH_BYTES;
 
     int minInsync = 2;
@@ -82,7 +83,7 @@ public final class InMemoryReplicaCluster {
         }
     }
 
-    /// Starts a node, another process of it if there was one.
+    /// Starts a node, or restarts it with a new incarnation.
     public InMemoryReplicaNode start(int id, SimulatedDisk disk) {
         var incarnationNumber = incarnationCounts.merge(id, 1, Integer::sum);
         var node =
@@ -105,7 +106,7 @@ public final class InMemoryReplicaCluster {
         return node(leaderId);
     }
 
-    /// A new leader in a new epoch.
+    /// Elects a leader in a new leader epoch, with the given ISR.
     public void elect(int id, Integer... inSync) {
         leaderId = id;
         leaderEpoch++;
@@ -114,7 +115,7 @@ public final class InMemoryReplicaCluster {
         publish();
     }
 
-    /// Shows the present state to all nodes that run.
+    /// Applies the current partition state to all nodes.
     public void publish() {
         var replicas = nodes.values().stream().map(InMemoryReplicaNode::assigned).toList();
         var assignment =
@@ -139,12 +140,12 @@ public final class InMemoryReplicaCluster {
         return links.computeIfAbsent(from + ">" + to + " " + lane, _ -> new Link());
     }
 
-    /// Lets messages wait, or go on.
+    /// Pauses or resumes delivery on a link.
     public void hold(int from, int to, ReplicationLane lane, boolean held) {
         link(from, to, lane).held = held;
     }
 
-    /// Delivers what waits on a held link, and nothing else runs.
+    /// Delivers the messages queued on a paused link, without running anything else.
     void deliverHeld(int from, int to, ReplicationLane lane) {
         var link = link(from, to, lane);
         while (!link.queue.isEmpty()) {
@@ -152,7 +153,8 @@ public final class InMemoryReplicaCluster {
         }
     }
 
-    /// Loses everything between two nodes, both ways, or nothing any more.
+    /// Starts or ends a network partition that drops all messages between two nodes, in both
+    /// directions.
     public void partition(int one, int other, boolean partitioned) {
         for (var lane : ReplicationLane.values()) {
             link(one, other, lane).partitioned = partitioned;
@@ -164,7 +166,7 @@ public final class InMemoryReplicaCluster {
         }
     }
 
-    /// Holds nothing, loses nothing any more.
+    /// Makes all links deliver messages normally again.
     public void heal() {
         for (var one : nodes.keySet()) {
             for (var other : nodes.keySet()) {
@@ -214,7 +216,8 @@ public final class InMemoryReplicaCluster {
         }
     }
 
-    /// As the wire does: the receiver gets a copy, the sender's bytes are given back.
+    /// Delivers a message as a network would: the receiver gets a copy, and the sender's bytes are
+    /// released.
     private void deliver(InFlightMessage inFlight, boolean lost) {
         var message = inFlight.message();
         if (message instanceof ReplicaMessage.Push push) {
@@ -242,7 +245,7 @@ public final class InMemoryReplicaCluster {
         }
     }
 
-    /// Fails when it is released twice.
+    /// The receiver's copy of pushed batches. Fails if it is used after release or released twice.
     private final class CopiedBatches implements PushedBatches {
 
         private final ByteBuffer bytes;
@@ -320,22 +323,22 @@ public final class InMemoryReplicaCluster {
         @Override
         public void reportIncompleteLeader(
                 TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader report) {
-            throw new IllegalStateException("a leader lacks what was committed: " + report);
+            throw new IllegalStateException("a leader lacks committed records: " + report);
         }
     }
 
     // ---- running
 
-    /// Runs everything until nothing is left but what is held.
+    /// Runs tasks and delivers messages until only paused ones remain.
     void settle() {
         for (var steps = 0; runOne(); steps++) {
             if (steps > MAX_STEPS) {
-                throw new AssertionError("does not settle");
+                throw new AssertionError("the cluster is still busy after " + MAX_STEPS + " steps");
             }
         }
     }
 
-    /// Runs some of what is there, or all of it if that is less.
+    /// Runs at most `steps` pending tasks or deliveries.
     public void runSome(int steps) {
         for (var i = 0; i < steps && runOne(); i++) {}
     }
@@ -359,13 +362,13 @@ public final class InMemoryReplicaCluster {
         return false;
     }
 
-    /// Lets one tick of time pass, and runs nothing.
+    /// Advances the clock by 50 ms and ticks every partition, without running queued tasks.
     public void tick() {
         nowNs += 50_000_000L;
         nodes.values().forEach(node -> node.partition.tick());
     }
 
-    /// Lets time pass, in ticks of 50 ms.
+    /// Advances the clock in ticks of 50 ms, running all pending work after each.
     public void advanceTime(long ms) {
         for (var passed = 0L; passed < ms; passed += 50) {
             tick();

@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// One node of a [InMemoryReplicaCluster]: a real partition over the real log on a simulated disk.
-/// Nothing of it runs by itself.
+/// One node of an [InMemoryReplicaCluster]: a real partition and log on a simulated disk. Its tasks
+/// are queued until the cluster runs them.
 public final class InMemoryReplicaNode {
 
     static final LogConfig LOG_CONFIG = new LogConfig(1 << 20, 1_000_000_000L, 4 << 10);
@@ -47,13 +47,13 @@ public final class InMemoryReplicaNode {
     public final List<LogException> failures = new ArrayList<>();
     public final Map<String, ProduceOutcome> outcomes = new LinkedHashMap<>();
 
-    /// Flushes wait until this is taken back.
+    /// While set, flushes do not run.
     public boolean flushesHeld;
 
-    /// Truncations and resets wait.
+    /// While set, truncations and resets do not run.
     boolean syncsHeld;
 
-    /// Cold reads wait.
+    /// While set, blocking disk reads do not run.
     boolean readersHeld;
 
     final FlushScheduler flushScheduler = new FlushScheduler(flushes::add, 1);
@@ -108,7 +108,7 @@ public final class InMemoryReplicaNode {
         return new AssignedReplica(id, incarnation, directoryId, true);
     }
 
-    /// @return whether anything ran
+    /// Runs one queued task, and returns whether there was one to run.
     boolean runOne() {
         return runOne(workers, false)
                 || runOne(syncs, syncsHeld)
@@ -128,7 +128,7 @@ public final class InMemoryReplicaNode {
         partition.produce(TestBatches.command(batch, acks), outcome -> outcomes.put(name, outcome));
     }
 
-    /// All records of the log, committed or not.
+    /// Returns the values of all records in the log, including uncommitted ones.
     public List<String> records() {
         var values = new ArrayList<String>();
         var next = log.logStartOffset();

@@ -11,6 +11,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
+/// Tests how [JustAppendedBatches] shares or coalesces buffers and accounts for the bytes that it
+/// holds.
 final class JustAppendedBatchesTest {
 
     private final AtomicLong heldBytes = new AtomicLong();

@@ -34,6 +34,8 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
+/// Tests produce, fetch, offset lookup, disk faults and shutdown on a single-replica
+/// [LocalPartition], using a [PartitionFixture].
 class LocalPartitionTest {
 
     private final PartitionFixture fixture = PartitionFixture.leading();
@@ -120,7 +122,8 @@ class LocalPartitionTest {
                     }
                 });
 
-        // An answer given in a turn leads to three produces: they share the next turn.
+        // The listener runs during a mailbox turn, so its three produce requests are handled
+        // together in the next turn.
         fixture.partition.produce(
                 TestBatches.command(TestBatches.of("x"), Acks.LEADER),
                 _ -> {
@@ -272,7 +275,7 @@ class LocalPartitionTest {
         fixture.produce("c", TestBatches.at(TestBatches.WALL_MS, "4"), Acks.ALL);
         fixture.settle();
 
-        // The first of two that are as new.
+        // Two records have the maximum timestamp, and the first is returned.
         assertThat(list(new OffsetQuery.MaxTimestamp()))
                 .isEqualTo(found(1, OptionalLong.of(TestBatches.WALL_MS + 101)));
     }
@@ -369,7 +372,7 @@ class LocalPartitionTest {
                                                 ProduceOutcome.LogDirFull.class,
                                                 full ->
                                                         assertThat(full.reason())
-                                                                .contains("bytes were asked for")));
+                                                                .contains("cannot allocate")));
         assertThat(fixture.read(0)).startsWith("kept");
         assertThat(fixture.failures).isEmpty();
         assertThat(fixture.partition.status().fault()).hasValue(PartitionStatus.Fault.FULL);
@@ -512,7 +515,7 @@ class LocalPartitionTest {
     @Test
     void fullMailboxReturnsOverloaded() {
         var completedEarly = new ArrayList<String>();
-        // Everything comes while a turn runs, so nothing is taken meanwhile.
+        // The listener runs during a mailbox turn, so the mailbox is not drained while it fills up.
         fixture.partition.produce(
                 TestBatches.command(TestBatches.of("x"), Acks.LEADER),
                 _ -> {

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 
+/// Tests what a partition reports about a single offset: stored, compacted, removed, unwritten, a
+/// control batch or undecodable.
 class OffsetInspectorTest {
 
     private final PartitionFixture fixture = PartitionFixture.leading();

@@ -16,12 +16,14 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What happens beside a replica's turns: cuts, flushes, cold reads and full queues that cross.
+/// Tests how work outside a partition's mailbox (truncations, flushes and blocking reads)
+/// interleaves with replication, shutdown and full queues.
 class PartitionConcurrencyTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
 
-    /// Node 1 led, alone with one record, and follows node 2 now; its truncation is under way.
+    /// Returns node 1 with a truncation pending. It wrote an uncommitted record as leader, and now
+    /// follows node 2.
     private InMemoryReplicaNode truncating(boolean flushPending) {
         cluster.elect(1, 1, 2, 3);
         cluster.settle();
@@ -251,7 +253,8 @@ class PartitionConcurrencyTest {
         cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
         cluster.settle();
         assertThat(cluster.leader().outcomes).isEmpty();
-        // From here on a worker has the partition, and does not come to it.
+        // This event schedules the mailbox on a worker that does not run yet, so later events queue
+        // up.
         cluster.leader().partition.onLinkBroken(9, ReplicationLane.IN_SYNC);
         for (var i = 0; i <= PartitionContext.MAILBOX_CAPACITY; i++) {
             cluster.leader().produce("x" + i, TestBatches.of("x"), Acks.LEADER);

@@ -37,8 +37,8 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// A partition over the real log on a simulated disk, everything on the test's thread: workers run
-/// when told, flushes when told, cold reads at once.
+/// A real partition and log on a simulated disk, run entirely on the test's thread. Worker tasks
+/// and flushes are queued until the test runs them. Blocking reads run immediately.
 public final class PartitionFixture {
 
     static final Path DIRECTORY = Path.of("/data");
@@ -147,7 +147,7 @@ public final class PartitionFixture {
                     @Override
                     public void onOutcome(ProduceOutcome outcome) {
                         if (outcomes.put(name, outcome) != null) {
-                            throw new AssertionError(name + " was answered twice");
+                            throw new AssertionError(name + " was completed twice");
                         }
                     }
                 });
@@ -160,7 +160,7 @@ public final class PartitionFixture {
         return outcomes;
     }
 
-    /// What a reader sees from an offset on.
+    /// Returns the values that a consumer can read, starting with the batch that contains `offset`.
     public List<String> read(long offset) {
         var values = new ArrayList<String>();
         var next = offset;
@@ -182,13 +182,13 @@ public final class PartitionFixture {
         }
     }
 
-    /// Lets one flush run to its end.
+    /// Runs one flush and the worker tasks that follow it.
     public void runFlush() {
         flushes.remove().run();
         runWorkers();
     }
 
-    /// Lets flushes run until none is wanted.
+    /// Runs worker tasks and flushes until none are left.
     public void settle() {
         runWorkers();
         while (!flushes.isEmpty()) {
@@ -205,6 +205,6 @@ public final class PartitionFixture {
         if (outcomes.get(name) instanceof ProduceOutcome.Accepted(ProduceReceipt receipt)) {
             return receipt;
         }
-        throw new AssertionError(name + " was answered " + outcomes.get(name));
+        throw new AssertionError(name + " was not accepted: " + outcomes.get(name));
     }
 }

@@ -23,7 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Real partitions of several nodes over real logs.
+/// Tests replication, truncation, retention and compaction with real partitions and logs in an
+/// [InMemoryReplicaCluster].
 class PartitionReplicationTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
@@ -277,7 +278,7 @@ class PartitionReplicationTest {
         fill("before");
         assertThat(cluster.node(3).records()).contains("alive");
 
-        // When a replica is away while the key is deleted, and all others forget it
+        // when: the key is deleted and compacted away while one replica is disconnected
         cluster.partition(1, 3, true);
         cluster.partition(2, 3, true);
         cluster.isr = new ArrayList<>(List.of(1, 2));
@@ -290,7 +291,7 @@ class PartitionReplicationTest {
         }
         assertThat(cluster.leader().records()).doesNotContain("alive");
 
-        // Then it hears of the deletion once it is back
+        // then: that replica also removes the key after it reconnects
         cluster.partition(1, 3, false);
         cluster.partition(2, 3, false);
         cluster.advanceTime(3_000);
@@ -315,7 +316,7 @@ class PartitionReplicationTest {
         cluster.settle();
     }
 
-    /// More than a pass waits for.
+    /// Writes enough records to trigger a compaction pass.
     private void fill(String round) {
         for (var i = 0; i < 1_000; i++) {
             cluster.leader()

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Batches for tests.
+/// Builds and decodes record batches for tests.
 public final class TestBatches {
 
     public static final long WALL_MS = 1_700_000_000_000L;
@@ -43,7 +43,7 @@ public final class TestBatches {
         return builder.build();
     }
 
-    /// Compressed: many records of the same value unfold a hundredfold and more.
+    /// Returns a zstd batch. With many identical values, the compression ratio exceeds 100.
     public static ByteBuffer compressedAt(long timestampMs, String... values) {
         var builder = new RecordBatchBuilder(Compression.ZSTD, 1 << 20);
         for (var i = 0; i < values.length; i++) {
@@ -56,7 +56,7 @@ public final class TestBatches {
         return of("x".repeat(valueBytes));
     }
 
-    /// One record with a key.
+    /// Returns a batch with one keyed record, which is a tombstone if `value` is null.
     public static ByteBuffer keyed(String key, @Nullable String value) {
         var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
         builder.tryAppend(
@@ -79,7 +79,7 @@ public final class TestBatches {
         byte[] noKey = null;
         if (!builder.tryAppend(
                 timestampMs, noKey, value.getBytes(StandardCharsets.UTF_8), List.of())) {
-            throw new IllegalArgumentException("too large");
+            throw new IllegalArgumentException("the record does not fit in the batch");
         }
     }
 

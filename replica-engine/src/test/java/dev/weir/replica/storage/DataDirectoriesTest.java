@@ -37,7 +37,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// A node with a main directory and a further one; partition 0 is in the first, 1 in the other.
+/// Tests a node with two data directories (JBOD). Partition 0 is in the main directory, and
+/// partition 1 in the additional one.
 class DataDirectoriesTest {
 
     private static final UUID CLUSTER = new UUID(1, 1);
@@ -65,7 +66,7 @@ class DataDirectoriesTest {
                 opener);
     }
 
-    /// Registered, and with both partitions.
+    /// Opens the directories, registers the node and assigns both partitions.
     private DataDirectories start(Path... extraDirs) {
         return serving(open(DataDirectory::open, extraDirs));
     }
@@ -166,7 +167,7 @@ class DataDirectoriesTest {
             assertThat(reported).containsExactly(node.startupState().directories().getLast());
         }
 
-        // The disk took nothing any more, not even a mark of its failure.
+        // The disk rejected all writes, including the failure marker.
         disk.inject(_ -> new DiskFault.None());
         assertThat(disk.exists(extra.resolve(DiskFailureMarker.FILE))).isFalse();
         try (var repaired = open(opener, extra)) {

@@ -13,6 +13,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.recovery.QuarantinedLogs;
+import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
@@ -52,6 +53,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
+/// Tests the life cycle of a [DataDirectory] with real threads: formatting, restarts, partition
+/// removal, and stray and orphaned partitions.
 class DataDirectoryTest {
 
     private static final UUID METADATA_ID = new UUID(7, 7);
@@ -129,7 +132,8 @@ class DataDirectoryTest {
         return ((ProduceOutcome.Accepted) produce(partition, values)).receipt();
     }
 
-    /// A read is judged by the published state, which follows the image by a turn.
+    /// Reads all committed values from `offset`. First waits for the partition's published state,
+    /// which reflects a metadata image only after the next mailbox turn.
     private static List<String> read(Partition partition, long offset) {
         await(() -> partition.status().leading() || partition.status().offlineReason().isPresent());
         var values = new ArrayList<String>();
@@ -150,7 +154,7 @@ class DataDirectoryTest {
         var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("it did not come about");
+                throw new AssertionError("the condition was not met within 20 s");
             }
             Thread.onSpinWait();
         }
@@ -292,7 +296,7 @@ class DataDirectoryTest {
         var crashed = simulated.crashed(CrashPolicy.all());
         first.close();
 
-        // Neither is confirmed, so the second start hears the same as the first.
+        // Neither start registers, so both report the same last shutdown.
         for (var attempt = 0; attempt < 2; attempt++) {
             var sameBoot = open(crashed, path, BOOT, Clocks.SYSTEM);
             assertThat(sameBoot.startupState().lastShutdown())
@@ -318,7 +322,11 @@ class DataDirectoryTest {
             assertThat(directory.partitions().find(id(1))).isPresent();
             assertThat(produce(removed, "late")).isInstanceOf(ProduceOutcome.Closed.class);
             await(() -> !disk.exists(path().resolve(id(0).directoryName())));
-            await(() -> disk.list(path()).stream().noneMatch(e -> e.toString().contains(".del")));
+            await(
+                    () ->
+                            disk.list(path()).stream()
+                                    .map(Path::toString)
+                                    .noneMatch(name -> name.endsWith(SegmentFileNames.DELETED)));
         }
     }
 
@@ -339,12 +347,12 @@ class DataDirectoryTest {
                     .get()
                     .extracting(ClockAnomaly::description)
                     .asString()
-                    .contains("30 days ahead");
+                    .contains("jumped forward by 30 days");
 
             monotonicMs[0] = ClockAnomalyDetector.JUMP_GRACE_MS;
             assertThat(directory.clock().mayExpire()).isTrue();
         }
-        // What was not believed is not what the next start goes by.
+        // A restart with the correct, earlier time does not suspend expiry.
         try (var directory = open()) {
             assertThat(directory.clock().mayExpire()).isTrue();
         }
@@ -422,7 +430,7 @@ class DataDirectoryTest {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(20, assigned(2, 1, 0));
-            // The write that image 5 queued runs before image 20 is reported as followed.
+            // The write queued by image 5 runs before image 20 is reported as applied.
             directory.strays().recordOrigin(METADATA_ID, 1, () -> 5);
             accepted(partition(directory, 0), "a");
         }

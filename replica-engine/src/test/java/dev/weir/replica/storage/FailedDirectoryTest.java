@@ -45,14 +45,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/// A data directory whose disk answers a flush with an error, or has no room for it.
+/// Tests a data directory whose simulated disk returns I/O errors or runs out of space.
 class FailedDirectoryTest {
 
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
     private static final UUID TOPIC = new UUID(3, 3);
 
-    /// Nobody else's, so that lines about it are this test's.
+    /// A path that no other test uses, so log lines that contain it come from this test.
     private static final Path PATH = Path.of("/data-that-fails");
 
     private static final Path MARKER = PATH.resolve(DiskFailureMarker.FILE);
@@ -117,7 +117,7 @@ class FailedDirectoryTest {
         var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("it did not come about");
+                throw new AssertionError("the condition was not met within 20 s");
             }
             Thread.onSpinWait();
         }
@@ -131,8 +131,8 @@ class FailedDirectoryTest {
                 new LogDirectoryIdentity(CLUSTER, 1, DIRECTORY));
     }
 
-    /// Three partitions, one record in each that was durable at a checkpoint; then the first flush
-    /// fails, of a second record of the first one.
+    /// Opens a directory with three partitions, each with one checkpointed record. Then writes a
+    /// second record to partition 0 and makes its flush fail.
     private DataDirectory openAndFail() {
         format();
         var first = open();
@@ -265,7 +265,7 @@ class FailedDirectoryTest {
 
     @Test
     void shutdownIsUncleanWhenFinalFlushFails() {
-        // given: what is appended to a replicated topic is acknowledged before it is durable
+        // given: with durability `replicated`, a record is acknowledged before it is flushed
         format();
         var first = open();
         first.onRegistered(1);
@@ -306,7 +306,7 @@ class FailedDirectoryTest {
 
         // when
         injectIoError(OffsetCheckpoint.HIGH_WATERMARK_FILE);
-        // A new high watermark is written, if that of the first record was written before.
+        // Forces another high watermark checkpoint, in case the first record's was already written.
         produce(partition(directory, 0), "b");
 
         // then

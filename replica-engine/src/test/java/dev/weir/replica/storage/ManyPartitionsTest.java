@@ -33,7 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// More partitions than files may be open, and than are opened when the node starts.
+/// Tests a data directory with more partitions than the open file limit, and more than it opens
+/// eagerly at startup.
 class ManyPartitionsTest {
 
     private static final int PARTITIONS = DirectoryPartitions.EAGER_OPEN_LIMIT + 100;
@@ -68,7 +69,8 @@ class ManyPartitionsTest {
         try (var directory = open(2)) {
             var last = partition(directory, PARTITIONS - 1);
             assertThat(last.isUnopened()).isTrue();
-            // The first call opens it; those that come meanwhile keep their order.
+            // The first request opens the partition. Requests that arrive meanwhile keep their
+            // order.
             var order = new ArrayList<CompletableFuture<ProduceOutcome>>();
             for (var i = 0; i < 10; i++) {
                 order.add(produce(last, "b" + i));

@@ -4,38 +4,40 @@ package dev.weir.replica.clock.core;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
 
-/// Why a node's clock decides nothing about age now.
+/// A reason to distrust this node's wall clock. Time-based deletion is suspended while there is
+/// one.
 public sealed interface ClockAnomaly {
 
-    /// One line for people: what was seen, and what to do.
+    /// Returns a one-line description for operators of what was detected and what to do.
     String description();
 
-    /// The clock shows much later than it did last, with the time since then added: somebody set
-    /// it, or the node was down or suspended. Nobody can tell which, so it is waited for a while.
+    /// The wall clock is far ahead of its last trusted reading plus the elapsed time. Either the
+    /// clock was changed or the node was down or suspended. The two cannot be told apart, so
+    /// deletion is suspended for a grace period.
     ///
-    /// @param aheadMs by how much
-    /// @param remainingMs how long it is waited for yet
+    /// @param aheadMs the size of the jump
+    /// @param remainingMs the remainder of the grace period
     record ForwardJump(long aheadMs, long remainingMs) implements ClockAnomaly {
 
         @Override
         public String description() {
-            return "this node's clock went "
+            return "this node's clock jumped forward by "
                     + formatDuration(aheadMs)
-                    + " ahead, or the node was down for so long; nothing is removed for its age for"
-                    + " another "
+                    + ", or the node was down for that long; time-based deletion resumes in "
                     + formatDuration(remainingMs)
-                    + ": check the clock until then";
+                    + ", so check the clock before then";
         }
     }
 
-    /// Not more than half of the nodes agree with this one about the time.
+    /// This node's wall clock does not agree with a majority of the nodes.
     ///
-    /// @param aheadMs by node: how far its clock is ahead of this one's; those far away only
+    /// @param aheadMs how far each peer's clock is ahead of this node's (negative if behind), by
+    ///   node id; only peers that exceed the skew limit
     record PeerSkew(SortedMap<Integer, Long> aheadMs) implements ClockAnomaly {
 
         @Override
         public String description() {
-            return "clocks are far apart: "
+            return "this node's clock differs from other nodes' clocks: "
                     + aheadMs.entrySet().stream()
                             .map(
                                     node ->
@@ -45,7 +47,7 @@ public sealed interface ClockAnomaly {
                                                     + formatDuration(Math.abs(node.getValue()))
                                                     + (node.getValue() > 0 ? " ahead" : " behind"))
                             .collect(Collectors.joining(", "))
-                    + "; this node removes nothing for its age until they are set right";
+                    + "; time-based deletion on this node resumes when the clocks are corrected";
         }
     }
 

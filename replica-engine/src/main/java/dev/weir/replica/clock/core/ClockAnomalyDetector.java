@@ -5,31 +5,32 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/// Decides whether a node may delete what its wall clock says is old. A clock that is wrong by a
-/// month would delete everything within a minute; to keep too much for an hour costs nothing.
+/// Decides whether a node's wall clock is reliable enough for time-based deletion. A clock that is
+/// a month ahead would delete all data within a minute, whereas keeping data an hour longer is
+/// harmless.
 ///
-/// Two things are compared, and both have to be in order:
+/// The clock must pass two checks:
 ///
-/// - the clock with itself: it may not be more than [#MAX_SKEW_MS] later than it was, with the time
-///   since then added by the monotonic clock. Of a start: than the last time that is written down.
-///   Once it has stayed there for [#JUMP_GRACE_MS] it is believed.
-/// - the clock with those of the other nodes: more than half of all that are heard, this one
-///   included, must be near. So the odd one out of three stops deleting and the others go on; of
-///   two that differ nobody knows which is wrong, and both stop.
+/// - It must not be more than [#MAX_SKEW_MS] ahead of its last trusted reading plus the monotonic
+///   time elapsed since. After a restart, the last persisted reading is used. A jump that lasts for
+///   [#JUMP_GRACE_MS] is accepted.
+/// - It must be within [#MAX_SKEW_MS] of a majority of the nodes that recently reported their time,
+///   counting this node. With three nodes, only the outlier stops deleting. If two nodes disagree,
+///   either may be wrong, so both stop.
 ///
 /// Not thread-safe.
 public final class ClockAnomalyDetector {
 
-    /// From here on a difference is a fault, not drift.
+    /// The largest clock difference that counts as drift rather than a fault.
     public static final long MAX_SKEW_MS = 60 * 60 * 1_000L;
 
-    /// How long somebody has to notice that the clock was set.
+    /// How long deletion stays suspended after a jump, to give an operator time to notice it.
     public static final long JUMP_GRACE_MS = 60 * 60 * 1_000L;
 
-    /// A node that is not heard for so long has no say.
+    /// How long a peer's last reported time is taken into account.
     static final long PEER_SAMPLE_TTL_MS = 10 * 60 * 1_000L;
 
-    /// Another node's clock, as a distance from this node's monotonic one.
+    /// A peer's wall-clock time, stored as an offset from this node's monotonic clock.
     private record PeerSample(long offsetMs, long atMs) {}
 
     private final TreeMap<Integer, PeerSample> peers = new TreeMap<>();
@@ -37,29 +38,29 @@ public final class ClockAnomalyDetector {
     private long trustedWallMs;
     private long trustedAtMs;
 
-    /// Since when the clock is ahead of what was known.
+    /// The monotonic time at which the current forward jump was first detected.
     private OptionalLong aheadSinceMs = OptionalLong.empty();
 
-    /// @param lastWallMs the last time that the node knew before it started; empty: none
-    /// @param nowMs monotonic
+    /// @param lastWallMs the last trusted wall-clock time before this start of the node; empty if
+    ///   there is none
+    /// @param nowMs the current monotonic time
     public ClockAnomalyDetector(OptionalLong lastWallMs, long nowMs) {
         hasTrustedTime = lastWallMs.isPresent();
         trustedWallMs = lastWallMs.orElse(0);
         trustedAtMs = nowMs;
     }
 
-    /// Another node told what its clock shows.
+    /// Records the wall-clock time that another node reported.
     ///
-    /// @param atMs monotonic, of this node: when it showed that
+    /// @param atMs this node's monotonic time at which the peer's clock showed `wallMs`
     public void onPeerTime(int nodeId, long wallMs, long atMs) {
         peers.put(nodeId, new PeerSample(wallMs - atMs, atMs));
     }
 
-    /// Looks at the clocks.
+    /// Runs both checks and returns the anomaly, or empty if time-based deletion may proceed.
     ///
-    /// @param wallMs this node's
-    /// @param nowMs monotonic
-    /// @return empty: what is old may go
+    /// @param wallMs this node's wall-clock time
+    /// @param nowMs the current monotonic time
     public Optional<ClockAnomaly> check(long wallMs, long nowMs) {
         peers.values().removeIf(sample -> nowMs - sample.atMs > PEER_SAMPLE_TTL_MS);
         var jump = detectJump(wallMs, nowMs);
@@ -67,7 +68,7 @@ public final class ClockAnomalyDetector {
         return skew.isPresent() ? skew : jump;
     }
 
-    /// The last time that was believed, to be written down for the next start.
+    /// Returns the last trusted wall-clock time, which the caller persists for the next start.
     public long trustedWallMs() {
         return trustedWallMs;
     }

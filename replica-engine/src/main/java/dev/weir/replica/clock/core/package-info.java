@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Decides whether a clock is to be believed. Pure: must not see clocks, threads or I/O.
+/// The logic that detects an unreliable wall clock. `ClockAnomalyDetector` compares clock readings
+/// and reports a `ClockAnomaly`. This package must not use clocks, threads or I/O.
 @NullMarked
 package dev.weir.replica.clock.core;
 

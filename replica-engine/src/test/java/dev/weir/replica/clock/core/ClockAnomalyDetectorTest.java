@@ -8,6 +8,8 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.OptionalLong;
 
+/// Tests the detection of forward clock jumps and of skew between nodes, using explicit clock
+/// readings.
 class ClockAnomalyDetectorTest {
 
     private static final long NOON = 1_790_000_000_000L;
@@ -31,9 +33,11 @@ class ClockAnomalyDetectorTest {
                 .get()
                 .extracting(ClockAnomaly::description)
                 .asString()
-                .contains("30 days ahead");
+                .contains("jumped forward by 30 days");
         assertThat(detector.check(NOON + MONTH + 59 * MINUTE, 59 * MINUTE)).isPresent();
-        assertThat(detector.trustedWallMs()).as("what the next start goes by").isEqualTo(NOON);
+        assertThat(detector.trustedWallMs())
+                .as("the reference time for the next start")
+                .isEqualTo(NOON);
 
         assertThat(detector.check(NOON + MONTH + 60 * MINUTE, 60 * MINUTE)).isEmpty();
     }
@@ -56,11 +60,11 @@ class ClockAnomalyDetectorTest {
     void onlyOutlierOfThreeNodesReportsSkew() {
         detector.onPeerTime(2, NOON, 0);
         detector.onPeerTime(3, NOON + MONTH, 0);
-        assertThat(detector.check(NOON, 0)).as("one of the two").isEmpty();
+        assertThat(detector.check(NOON, 0)).as("agrees with one of two peers").isEmpty();
 
         detector.onPeerTime(2, NOON + MONTH, 0);
         assertThat(detector.check(NOON, 0))
-                .as("the odd one")
+                .as("disagrees with both peers")
                 .get()
                 .extracting(ClockAnomaly::description)
                 .asString()
@@ -72,7 +76,7 @@ class ClockAnomalyDetectorTest {
         detector.onPeerTime(2, NOON - MONTH, 0);
 
         assertThat(detector.check(NOON, 0)).get().isInstanceOf(ClockAnomaly.PeerSkew.class);
-        // It is set right, which the next look sees by what was heard.
+        // The local clock is corrected. The next check detects this from the stored peer sample.
         assertThat(detector.check(NOON - MONTH + MINUTE, MINUTE)).isEmpty();
     }
 
