@@ -10,7 +10,7 @@
 
   <artifactId>metadata-quorum</artifactId>
 
-  <description>Cluster metadata: records, image, controller decisions, the Ratis adapter.</description>
+  <description>Cluster metadata: records, the image, the controller and the Ratis adapter.</description>
 
   <dependencies>
     <dependency>

@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Tests provoke what the library shouts about. -->
+  <!-- The tests cause failures that Ratis logs verbosely. -->
   <logger name="org.apache.ratis" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>

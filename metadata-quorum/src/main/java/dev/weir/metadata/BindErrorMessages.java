@@ -4,7 +4,8 @@ package dev.weir.metadata;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
 
-/// Explains why a listener could not be opened. Shared by all listeners of a node.
+/// Builds the error message, with a remedy, for a listener that failed to bind its address. Shared
+/// by all listeners of a node.
 public final class BindErrorMessages {
 
     private BindErrorMessages() {}
@@ -36,7 +37,7 @@ public final class BindErrorMessages {
 
     private static String remedy(String host, String message) {
         if (message.contains("in use")) {
-            return ": stop what uses the port, or choose another one";
+            return ": stop the process that uses the port, or choose another port";
         }
         if (message.contains("Cannot assign") || message.contains("Address not available")) {
             return ": "

@@ -3,17 +3,19 @@ package dev.weir.metadata;
 
 import org.jspecify.annotations.Nullable;
 
-/// Stops the process. The metadata plane calls it when going on could make this node's state differ
-/// from the other voters', or could lose its vote: a failed log, a full disk, a broken invariant.
+/// Halts the process after a fatal metadata error, such as a failed log, a full disk or an
+/// invariant violation. Continuing could make this node's state diverge from the other voters' or
+/// lose its persisted vote.
 ///
-/// In a server it ends in `Runtime.halt`, after one ERROR line. Tests record the call instead, and
-/// every caller behaves as if the process had gone: it does nothing afterwards.
+/// A server logs one error and calls `Runtime.halt`. Tests record the call instead, so callers must
+/// do nothing further after it returns.
 @FunctionalInterface
 public interface HaltCallback {
 
-    /// Called from any thread, possibly more than once, never under a lock that a shutdown needs.
+    /// Halts the process. May be called on any thread and more than once, but never under a lock
+    /// that shutdown needs.
     ///
-    /// @param reason one line for an operator
-    /// @param cause what was caught, if anything was
+    /// @param reason a one-line explanation for the operator
+    /// @param cause the exception that was caught, if any
     void halt(String reason, @Nullable Throwable cause);
 }

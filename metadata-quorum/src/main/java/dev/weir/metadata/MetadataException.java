@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata;
 
-/// A failure of the metadata's environment: bytes that cannot be read, a disk that fails.
+/// The base class of exceptions for metadata that cannot be decoded and for environment failures
+/// such as disk errors.
 ///
-/// Expected outcomes are results, not exceptions; broken invariants are [IllegalStateException]s.
-/// Both of the latter and every subtype here that concerns the log's content halt the node: a
-/// replica that diverges is worse than one that is missing.
+/// Expected outcomes are returned as results instead, and invariant violations throw
+/// [IllegalStateException]. An invariant violation, or any subtype that concerns the log's content,
+/// halts the node, because a diverging replica is worse than a missing one.
 public abstract sealed class MetadataException extends RuntimeException
         permits UnknownRecordException, MalformedMetadataException, QuorumException {
 
-    /// @param message what was met, where, and what was expected
+    /// @param message describes what was found, where, and what was expected
     protected MetadataException(String message) {
         super(message);
     }
 
-    /// @param message what was met, where, and what was expected
-    /// @param cause the failure underneath
+    /// @param message describes what was found, where, and what was expected
+    /// @param cause the underlying exception
     protected MetadataException(String message, Throwable cause) {
         super(message, cause);
     }

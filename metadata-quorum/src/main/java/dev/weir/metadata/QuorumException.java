@@ -3,11 +3,12 @@ package dev.weir.metadata;
 
 import java.nio.file.Path;
 
-/// What the environment can do to the metadata plane: a wrong directory, a taken port, a failing
-/// disk. The message is one line for an operator, cure included; nothing here is retried.
+/// Thrown when the metadata quorum cannot run on this node because of its environment, such as a
+/// wrong directory, a port in use or a failing disk. The message is one line for the operator and
+/// includes the remedy. These errors are not retried.
 ///
-/// Outcomes that are expected in a healthy cluster (no controller, a refused command, an offset
-/// that is no longer kept) are sealed results, never one of these.
+/// Outcomes that are expected in a healthy cluster (no controller, a rejected command, an offset
+/// that is no longer retained) are returned as results instead.
 public abstract sealed class QuorumException extends MetadataException {
 
     private static final long serialVersionUID = 1;
@@ -32,7 +33,7 @@ public abstract sealed class QuorumException extends MetadataException {
         }
     }
 
-    /// `format` was asked for a directory that already holds something.
+    /// The directory to be formatted is not empty.
     public static final class NotEmpty extends QuorumException {
         private static final long serialVersionUID = 1;
 
@@ -41,13 +42,13 @@ public abstract sealed class QuorumException extends MetadataException {
                     directory
                             + " is not empty ("
                             + found
-                            + "): start a formatted node with 'weir server', or name an empty"
+                            + "): start a formatted node with 'weir server', or specify an empty"
                             + " directory");
         }
     }
 
-    /// `meta.properties` is there, but the voter's term, vote or log are gone. Such a voter has
-    /// forgotten whom it voted for and must not come back under its old id.
+    /// `meta.properties` exists, but the voter's term, vote or log is missing. A voter that has
+    /// lost its vote must not rejoin under its old identity.
     public static final class WipedDirectory extends QuorumException {
         private static final long serialVersionUID = 1;
 
@@ -86,8 +87,8 @@ public abstract sealed class QuorumException extends MetadataException {
         public DirectoryLocked(Path directory) {
             super(
                     directory
-                            + " is in use by another process: stop that one, or give this node its"
-                            + " own metadata.dir");
+                            + " is in use by another process: stop that process, or give this node"
+                            + " its own metadata.dir");
         }
     }
 
@@ -122,13 +123,13 @@ public abstract sealed class QuorumException extends MetadataException {
             this.description = file + ": " + detail;
         }
 
-        /// The file and what is wrong with it, without advice.
+        /// Returns the file and the problem, without the remedy.
         public String description() {
             return description;
         }
     }
 
-    /// The disk refused: no space, no permission, an I/O error.
+    /// A disk operation failed because of a lack of space, missing permissions or an I/O error.
     public static final class Io extends QuorumException {
         private static final long serialVersionUID = 1;
 
@@ -155,7 +156,7 @@ public abstract sealed class QuorumException extends MetadataException {
                             + directory
                             + ": "
                             + detail
-                            + ": WEIR_DEBUG=1 shows where this comes from",
+                            + ": set WEIR_DEBUG=1 to see the stack trace",
                     cause);
         }
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata;
 
-/// A metadata record of a type or version that this build does not know.
+/// Thrown when a metadata record has a type or version that this build does not support.
 ///
-/// It is never skipped: a node that applied the rest would hold another image than its peers. The
-/// feature level keeps it from happening in a cluster that is upgraded in order.
+/// Such a record is never skipped, because the node's metadata image would then differ from its
+/// peers'. The feature level prevents this error in a cluster that is upgraded correctly.
 public final class UnknownRecordException extends MetadataException {
 
     private static final long serialVersionUID = 1L;

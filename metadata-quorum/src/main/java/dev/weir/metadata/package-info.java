@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The module's failures: the one sealed family that everything under `dev.weir.metadata` throws.
+/// The error handling shared by the metadata module: the sealed `MetadataException` hierarchy that
+/// all subpackages throw, and the `HaltCallback` for fatal errors.
 ///
-/// Holds no state and sees no other package of the module.
+/// This package holds no state and depends on no other package of the module.
 @NullMarked
 package dev.weir.metadata;
 

@@ -11,11 +11,12 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
 
+/// Tests the remedy that [BindErrorMessages] suggests for each cause of a failed bind.
 class BindErrorMessagesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "Address already in use, stop what uses the port",
+        "Address already in use, stop the process that uses the port",
         "bind(..) failed with error(-99): Cannot assign requested address, not an address of this",
         "Permission denied, port above 1023",
         "Protocol family unavailable, IPv6",

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.UUID;
 
+/// Enforces the dependency rules of the metadata module and its packages with ArchUnit.
 class MetadataArchitectureTest {
 
     private static final String ROOT = "dev.weir.metadata";
@@ -32,7 +33,7 @@ class MetadataArchitectureTest {
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
-                    // Generated; large, and depends on protobuf alone.
+                    // Skip the generated classes, which are large and depend only on protobuf.
                     .withImportOption(location -> !location.contains("/dev/weir/metadata/v1/"))
                     .importPackages(ROOT);
 
@@ -47,7 +48,9 @@ class MetadataArchitectureTest {
                         "dev.weir.log..",
                         "dev.weir.client..",
                         "dev.weir.broker..")
-                .because("the metadata's schema and decisions stand alone")
+                .because(
+                        "the metadata schema and the controller must be independent of the other"
+                                + " modules")
                 .check(CLASSES);
     }
 
@@ -59,7 +62,7 @@ class MetadataArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.apache.ratis..")
-                .because("one adapter is to be read when the library changes")
+                .because("a Ratis upgrade must affect only one adapter")
                 .check(CLASSES);
     }
 
@@ -149,7 +152,7 @@ class MetadataArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(SCHEMA)
-                .because("the bytes of records can change without the rest")
+                .because("the record encoding must be changeable without affecting other packages")
                 .check(CLASSES);
     }
 
@@ -182,7 +185,9 @@ class MetadataArchitectureTest {
                 .callMethod(System.class, "nanoTime")
                 .orShould()
                 .callMethod(UUID.class, "randomUUID")
-                .because("equal histories must lead to equal decisions, here and in the simulator")
+                .because(
+                        "the same inputs must lead to the same decisions, in production and in the"
+                                + " simulator")
                 .check(CLASSES);
     }
 

@@ -3,12 +3,12 @@ package dev.weir.metadata.codec;
 
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
-/// An author to its message and back.
+/// Converts the author of a metadata change (principal, host and protocol) to and from its protobuf
+/// message.
 public final class AuthorCodec {
 
     private AuthorCodec() {}
 
-    /// The message.
     public static dev.weir.metadata.v1.Author encode(MetadataChangeAuthor author) {
         return dev.weir.metadata.v1.Author.newBuilder()
                 .setPrincipal(author.principal())
@@ -17,7 +17,6 @@ public final class AuthorCodec {
                 .build();
     }
 
-    /// The author that a message stands for.
     public static MetadataChangeAuthor decode(dev.weir.metadata.v1.Author author) {
         return new MetadataChangeAuthor(
                 author.getPrincipal(), author.getHost(), author.getProtocol());

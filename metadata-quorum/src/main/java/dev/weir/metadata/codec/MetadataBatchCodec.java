@@ -9,14 +9,16 @@ import dev.weir.metadata.v1.Batch;
 
 import java.util.Optional;
 
-/// Batches to bytes and back: the payload of one entry of the metadata log.
+/// Serializes and deserializes a batch of metadata records, which is the payload of one entry of
+/// the metadata log.
 ///
-/// The same batch always gives the same bytes. Layout: `docs/formats.md`, "Metadata records".
+/// Encoding is deterministic. The layout is in `docs/internals/formats.md`, "Metadata records".
 public final class MetadataBatchCodec {
 
     private MetadataBatchCodec() {}
 
-    /// The batch's bytes; may be longer than [MetadataBatch#MAX_BYTES], which the proposer checks.
+    /// Serializes a batch. The result may exceed [MetadataBatch#MAX_BYTES]; the proposer must check
+    /// that.
     public static byte[] encode(MetadataBatch batch) {
         var proto = Batch.newBuilder().setActivationId(batch.activationId()).setSeq(batch.seq());
         batch.records().forEach(record -> proto.addRecords(MetadataRecordCodec.encode(record)));
@@ -24,20 +26,23 @@ public final class MetadataBatchCodec {
         return proto.build().toByteArray();
     }
 
-    /// The batch that `bytes` hold.
+    /// Deserializes a batch.
     ///
     /// @throws dev.weir.metadata.UnknownRecordException if a record's type or version is unknown
-    /// @throws MalformedMetadataException if the bytes are no batch, or more than
+    /// @throws MalformedMetadataException if the bytes are not a valid batch or exceed
     ///   [MetadataBatch#MAX_BYTES]
     public static MetadataBatch decode(byte[] bytes) {
         if (bytes.length > MetadataBatch.MAX_BYTES) {
             throw new MalformedMetadataException(
-                    "a batch of " + bytes.length + " bytes, at most " + MetadataBatch.MAX_BYTES);
+                    "a metadata batch of "
+                            + bytes.length
+                            + " bytes exceeds the limit of "
+                            + MetadataBatch.MAX_BYTES);
         }
         try {
             var proto = Batch.parseFrom(bytes);
             if (!proto.getUnknownFields().asMap().isEmpty()) {
-                throw new MalformedMetadataException("a batch has unknown fields");
+                throw new MalformedMetadataException("a metadata batch has unknown fields");
             }
             var records = proto.getRecordsList().stream().map(MetadataRecordCodec::decode).toList();
             return new MetadataBatch(
@@ -48,9 +53,9 @@ public final class MetadataBatchCodec {
                             ? Optional.of(AuthorCodec.decode(proto.getAuthor()))
                             : Optional.empty());
         } catch (InvalidProtocolBufferException e) {
-            throw new MalformedMetadataException("a batch is torn", e);
+            throw new MalformedMetadataException("a metadata batch is truncated or corrupt", e);
         } catch (IllegalArgumentException e) {
-            throw new MalformedMetadataException("a batch: " + e.getMessage(), e);
+            throw new MalformedMetadataException("invalid metadata batch: " + e.getMessage(), e);
         }
     }
 }

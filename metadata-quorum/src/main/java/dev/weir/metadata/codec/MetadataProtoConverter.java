@@ -27,22 +27,24 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The values inside records, commands and outcomes to protobuf and back. Sentinels of the wire
-/// format end here, and so does what no record may hold: reading it is a
-/// [MalformedMetadataException], or an [IllegalArgumentException] of the value itself.
+/// Converts the values in metadata records, controller commands and their outcomes to and from
+/// protobuf.
+///
+/// Sentinel values of the wire format are translated here. Decoding an invalid value throws
+/// [MalformedMetadataException], or [IllegalArgumentException] from the value's own constructor.
 public final class MetadataProtoConverter {
 
-    /// Bytes of a 128-bit id, big-endian.
+    /// The size of a 128-bit id, which is stored big-endian.
     private static final int ID_BYTES = 16;
 
     private MetadataProtoConverter() {}
 
-    /// The 16 bytes of an id.
+    /// Encodes an id as 16 bytes.
     public static ByteString bytes(UUID id) {
         return bytes(List.of(id));
     }
 
-    /// The bytes of ids, one after another.
+    /// Encodes ids as consecutive 16-byte values.
     public static ByteString bytes(List<UUID> ids) {
         var buffer = ByteBuffer.allocate(ids.size() * ID_BYTES);
         ids.forEach(
@@ -52,20 +54,23 @@ public final class MetadataProtoConverter {
         return ByteString.copyFrom(buffer.flip());
     }
 
-    /// The id that 16 bytes are.
+    /// Decodes an id from exactly 16 bytes.
     public static UUID id(ByteString bytes) {
         if (bytes.size() != ID_BYTES) {
             throw new MalformedMetadataException(
-                    "an id of " + bytes.size() + " bytes instead of " + ID_BYTES);
+                    "an id has " + bytes.size() + " bytes instead of " + ID_BYTES);
         }
         return ids(bytes).getFirst();
     }
 
-    /// The ids that follow one another in `bytes`.
+    /// Decodes consecutive 16-byte ids.
     public static List<UUID> ids(ByteString bytes) {
         if (bytes.size() % ID_BYTES != 0) {
             throw new MalformedMetadataException(
-                    "ids of " + bytes.size() + " bytes, no multiple of " + ID_BYTES);
+                    "a list of ids has "
+                            + bytes.size()
+                            + " bytes, which is not a multiple of "
+                            + ID_BYTES);
         }
         var buffer = bytes.asReadOnlyByteBuffer();
         var ids = new ArrayList<UUID>(bytes.size() / ID_BYTES);
@@ -75,28 +80,29 @@ public final class MetadataProtoConverter {
         return ids;
     }
 
-    /// A node's number: at least 1.
+    /// Returns `nodeId` after checking that it is at least 1.
     public static int node(int nodeId) {
         if (nodeId < 1) {
-            throw new MalformedMetadataException("node " + nodeId);
+            throw new MalformedMetadataException("node id must be at least 1, but is " + nodeId);
         }
         return nodeId;
     }
 
-    /// A count, epoch or index: at least 0.
+    /// Returns a count, epoch or index after checking that it is not negative.
     public static int nonNegative(int value, String fieldName) {
         return Math.toIntExact(nonNegative((long) value, fieldName));
     }
 
-    /// The same for 64 bits.
+    /// Returns a 64-bit value after checking that it is not negative.
     public static long nonNegative(long value, String fieldName) {
         if (value < 0) {
-            throw new MalformedMetadataException(fieldName + " " + value);
+            throw new MalformedMetadataException(
+                    fieldName + " must not be negative, but is " + value);
         }
         return value;
     }
 
-    /// A partition's name.
+    /// Encodes a topic id and partition index.
     public static dev.weir.metadata.v1.TopicPartition proto(TopicIdPartition partition) {
         return dev.weir.metadata.v1.TopicPartition.newBuilder()
                 .setTopicId(bytes(partition.topicId()))
@@ -104,19 +110,19 @@ public final class MetadataProtoConverter {
                 .build();
     }
 
-    /// The names of several partitions.
+    /// Encodes the ids of several partitions.
     public static List<dev.weir.metadata.v1.TopicPartition> proto(
             Collection<TopicIdPartition> partitions) {
         return partitions.stream().map(MetadataProtoConverter::proto).toList();
     }
 
-    /// The partition of that name.
+    /// Decodes a topic id and partition index.
     public static TopicIdPartition partition(dev.weir.metadata.v1.TopicPartition proto) {
         return new TopicIdPartition(
                 id(proto.getTopicId()), nonNegative(proto.getPartition(), "partition"));
     }
 
-    /// The partitions of those names.
+    /// Decodes the ids of several partitions.
     public static SortedSet<TopicIdPartition> partitions(
             List<dev.weir.metadata.v1.TopicPartition> protos) {
         var partitions = new TreeSet<TopicIdPartition>();
@@ -124,7 +130,7 @@ public final class MetadataProtoConverter {
         return partitions;
     }
 
-    /// A partition as it begins.
+    /// Encodes the initial state of a partition.
     public static dev.weir.metadata.v1.PartitionCreated proto(PartitionCreated created) {
         var state = created.state();
         var proto =
@@ -144,7 +150,7 @@ public final class MetadataProtoConverter {
         return proto.build();
     }
 
-    /// What is deleted of a partition.
+    /// Encodes a partition's deletion boundary.
     public static dev.weir.metadata.v1.RecordsDeleted proto(RecordsDeleted deletion) {
         return dev.weir.metadata.v1.RecordsDeleted.newBuilder()
                 .setTopicId(bytes(deletion.topicId()))
@@ -153,7 +159,7 @@ public final class MetadataProtoConverter {
                 .build();
     }
 
-    /// What is deleted of a partition.
+    /// Decodes a partition's deletion boundary.
     public static RecordsDeleted record(dev.weir.metadata.v1.RecordsDeleted proto) {
         return new RecordsDeleted(
                 id(proto.getTopicId()), proto.getPartition(), record(proto.getDeleted()));
@@ -191,7 +197,7 @@ public final class MetadataProtoConverter {
                 .build();
     }
 
-    /// A partition as it begins.
+    /// Decodes the initial state of a partition.
     public static PartitionCreated record(dev.weir.metadata.v1.PartitionCreated created) {
         var change =
                 record(created.getTopicId(), created.getPartition(), created.getLeaderAndIsr());
@@ -233,7 +239,7 @@ public final class MetadataProtoConverter {
                 members.getUncleanEpoch());
     }
 
-    /// What a configuration value is for.
+    /// Encodes the scope of a configuration value.
     public static dev.weir.metadata.v1.ConfigScope proto(ConfigScope scope) {
         var proto = dev.weir.metadata.v1.ConfigScope.newBuilder();
         return switch (scope) {
@@ -244,14 +250,15 @@ public final class MetadataProtoConverter {
         };
     }
 
-    /// What a configuration value is for.
+    /// Decodes the scope of a configuration value.
     public static ConfigScope scope(dev.weir.metadata.v1.ConfigScope proto) {
         return switch (proto.getScopeCase()) {
             case CLUSTER -> new ConfigScope.Cluster();
             case BROKER -> new ConfigScope.Broker(proto.getBroker());
             case TOPIC_ID -> new ConfigScope.Topic(id(proto.getTopicId()));
             case GROUP -> new ConfigScope.Group(proto.getGroup());
-            case SCOPE_NOT_SET -> throw new MalformedMetadataException("a value without a scope");
+            case SCOPE_NOT_SET ->
+                    throw new MalformedMetadataException("a configuration value has no scope");
         };
     }
 
@@ -286,7 +293,7 @@ public final class MetadataProtoConverter {
                         proto.getWeirVersionMax()));
     }
 
-    /// Where a node is reached.
+    /// Encodes a host and port.
     public static dev.weir.metadata.v1.Endpoint proto(Endpoint endpoint) {
         return dev.weir.metadata.v1.Endpoint.newBuilder()
                 .setHost(endpoint.host())
@@ -294,12 +301,12 @@ public final class MetadataProtoConverter {
                 .build();
     }
 
-    /// Where a node is reached.
+    /// Decodes a host and port.
     public static Endpoint endpoint(dev.weir.metadata.v1.Endpoint proto) {
         return new Endpoint(proto.getHost(), proto.getPort());
     }
 
-    /// A voter of the quorum.
+    /// Encodes a quorum voter.
     public static dev.weir.metadata.v1.QuorumVoter proto(QuorumVoter voter) {
         return dev.weir.metadata.v1.QuorumVoter.newBuilder()
                 .setNodeId(voter.nodeId())
@@ -308,7 +315,7 @@ public final class MetadataProtoConverter {
                 .build();
     }
 
-    /// A voter of the quorum.
+    /// Decodes a quorum voter.
     public static QuorumVoter voter(dev.weir.metadata.v1.QuorumVoter proto) {
         return new QuorumVoter(
                 proto.getNodeId(), id(proto.getDirectoryId()), endpoint(proto.getEndpoint()));

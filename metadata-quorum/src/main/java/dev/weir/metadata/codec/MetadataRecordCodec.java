@@ -28,15 +28,16 @@ import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.Envelope;
 
-/// One record to its envelope (type, version, body) and back.
+/// Converts a metadata record to and from its protobuf envelope, which holds the record's type,
+/// version and body.
 ///
-/// Reading checks everything that the records' constructors check, so a record that comes out of
-/// here is as good as one that was decided on this node.
+/// Decoding runs all checks of the record's constructor, so a decoded record is as valid as one
+/// created on this node.
 public final class MetadataRecordCodec {
 
     private MetadataRecordCodec() {}
 
-    /// The envelope that holds `record`.
+    /// Encodes a record in an envelope.
     public static Envelope encode(MetadataRecord record) {
         return switch (record) {
             case ControllerActivated(var term, var activationId) ->
@@ -138,10 +139,10 @@ public final class MetadataRecordCodec {
         };
     }
 
-    /// The record in `envelope`.
+    /// Decodes the record in an envelope.
     ///
     /// @throws dev.weir.metadata.UnknownRecordException if its type or version is unknown
-    /// @throws dev.weir.metadata.MalformedMetadataException if its body is not one of that type
+    /// @throws dev.weir.metadata.MalformedMetadataException if the body is not valid for that type
     public static MetadataRecord decode(Envelope envelope) {
         return MetadataRecordDecoder.decode(
                 MetadataRecordType.of(envelope.getType(), envelope.getVersion()),

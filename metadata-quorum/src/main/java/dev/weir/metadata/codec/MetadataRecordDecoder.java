@@ -27,7 +27,7 @@ import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 
-/// Bodies of known types to records.
+/// Decodes and validates the protobuf body of a metadata record whose type is known.
 final class MetadataRecordDecoder {
 
     private MetadataRecordDecoder() {}
@@ -128,12 +128,13 @@ final class MetadataRecordDecoder {
                     DIRECTORY_RESTORED,
                     PRODUCER_IDS_ALLOCATED,
                     RECORDS_DELETED ->
-                    throw new IllegalStateException(type + " does not only name a broker");
+                    throw new IllegalStateException(
+                            "the body of record type " + type + " is not a broker reference");
         };
     }
 
-    /// Fields that this build does not know mean that the writer changed a version without saying
-    /// so; dropping them would let replicas differ.
+    /// Parses a body and rejects unknown fields. They mean that the writer changed the format
+    /// without raising the version, and ignoring them would let replicas diverge.
     private static <T extends Message> T parse(Parser<T> parser, ByteString body) {
         try {
             var message = parser.parseFrom(body);
@@ -143,7 +144,8 @@ final class MetadataRecordDecoder {
             }
             return message;
         } catch (InvalidProtocolBufferException e) {
-            throw new MalformedMetadataException("a record body is torn", e);
+            throw new MalformedMetadataException(
+                    "the body of a metadata record is truncated or corrupt", e);
         }
     }
 }

@@ -3,10 +3,10 @@ package dev.weir.metadata.codec;
 
 import dev.weir.metadata.UnknownRecordException;
 
-/// The stable numbers of record types, and the version of each that this build writes.
+/// The types of metadata records, with the stable ids that identify them in the log.
 ///
-/// Numbers are never used again. A version that changes what applying means gets a new number here
-/// and needs a raised feature level, so that no node meets it that cannot read it.
+/// Ids are never reused. A change to how a record is applied needs a new number here and a higher
+/// feature level, so that no node receives a record that it cannot read.
 public enum MetadataRecordType {
     CONTROLLER_ACTIVATED(1),
     FEATURE_LEVEL_SET(2),
@@ -27,7 +27,7 @@ public enum MetadataRecordType {
     PRODUCER_IDS_ALLOCATED(17),
     RECORDS_DELETED(18);
 
-    /// The only version of every type so far.
+    /// The version of every record type so far.
     static final int VERSION = 0;
 
     private static final MetadataRecordType[] BY_ID = new MetadataRecordType[19];
@@ -48,7 +48,7 @@ public enum MetadataRecordType {
         return id;
     }
 
-    /// The type that `id` and `version` name.
+    /// Returns the type with the given id and version.
     ///
     /// @throws UnknownRecordException if this build has no such type or version
     static MetadataRecordType of(int id, int version) {

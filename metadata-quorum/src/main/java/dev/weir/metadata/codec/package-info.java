@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Records of the metadata as bytes, and back.
+/// Serializes metadata records with protobuf. `MetadataBatchCodec` handles one entry of the
+/// metadata log, `MetadataRecordCodec` one record, and `MetadataProtoConverter` the values inside
+/// records.
 @NullMarked
 package dev.weir.metadata.codec;
 

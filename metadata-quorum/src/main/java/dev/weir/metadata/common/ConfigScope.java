@@ -4,11 +4,11 @@ package dev.weir.metadata.common;
 import java.util.Comparator;
 import java.util.UUID;
 
-/// The scope of a configuration value. Ordered: cluster, brokers by id, topics by id, groups by
-/// name.
+/// The resource to which a dynamic configuration value applies: the cluster, a broker, a topic or a
+/// consumer group. Scopes sort in that order, and then by id or name.
 public sealed interface ConfigScope extends Comparable<ConfigScope> {
 
-    /// The default of every broker and topic that does not say otherwise.
+    /// The cluster-wide default for all brokers and topics that do not override it.
     record Cluster() implements ConfigScope {}
 
     /// One broker.

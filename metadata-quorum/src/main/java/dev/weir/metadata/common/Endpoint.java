@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.common;
 
-/// Where a node is reached.
+/// The host and port at which a node can be reached.
 ///
-/// @param host name or address, as other machines should use it
-/// @param port TCP port, 1 to 65535
+/// @param host the host name or IP address that other machines should use
+/// @param port the TCP port, 1 to 65535
 public record Endpoint(String host, int port) {
 
-    /// Refuses an empty host and a port that does not exist.
+    /// @throws IllegalArgumentException if the host is empty or the port is out of range
     public Endpoint {
         ArgumentChecks.notEmpty(host, "host");
         ArgumentChecks.atLeast(1, port, "port");
         if (port > 65_535) {
-            throw new IllegalArgumentException("port " + port + " > 65535");
+            throw new IllegalArgumentException("port must be at most 65535, but is " + port);
         }
     }
 

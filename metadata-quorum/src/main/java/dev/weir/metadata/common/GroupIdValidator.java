@@ -3,7 +3,7 @@ package dev.weir.metadata.common;
 
 import java.util.Optional;
 
-/// The rule for the names of consumer groups. Stateless.
+/// Validates the names of consumer groups. Stateless.
 public final class GroupIdValidator {
     /// The name is repeated in every record of the group, so a long one multiplies the size of a
     /// commit of many partitions.

@@ -4,37 +4,41 @@ package dev.weir.metadata.common;
 import java.util.Optional;
 import java.util.Set;
 
-/// The rules that topic names keep (Kafka's).
+/// Validates topic names, using the same rules as Kafka.
 public final class TopicNameValidator {
 
-    /// Longest name, in characters; leaves room for a suffix in a file name of 255.
+    /// The maximum length of a name. It leaves space for a suffix within a file name of 255
+    /// characters.
     public static final int MAX_LENGTH = 249;
 
-    /// Those that Kafka's clients know as the brokers' own too. Other names may begin with `__`:
-    /// connectors make such topics.
+    /// The topics that Kafka clients also treat as internal. Other names may start with `__`,
+    /// because connectors create such topics.
     private static final Set<String> INTERNAL =
             Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
 
     private TopicNameValidator() {}
 
-    /// Why `name` is no topic name.
-    ///
-    /// @return one sentence without the name in full; empty if the name is fine
+    /// Returns why `name` is not a valid topic name, or empty if it is valid. The message never
+    /// repeats an arbitrary name.
     public static Optional<String> validate(String name) {
         if (name.isEmpty()) {
-            return Optional.of("a topic name is empty");
+            return Optional.of("the topic name is empty");
         }
         if (name.length() > MAX_LENGTH) {
             return Optional.of(
-                    "a topic name has " + name.length() + " characters, at most " + MAX_LENGTH);
+                    "the topic name has "
+                            + name.length()
+                            + " characters, but at most "
+                            + MAX_LENGTH
+                            + " are allowed");
         }
         if (name.equals(".") || name.equals("..")) {
-            return Optional.of("a topic name is '" + name + "'");
+            return Optional.of("the topic name cannot be '" + name + "'");
         }
         for (var i = 0; i < name.length(); i++) {
             if (!isAllowed(name.charAt(i))) {
                 return Optional.of(
-                        "a topic name has a character other than a-z, A-Z, 0-9, '.', '_' and '-'"
+                        "the topic name has a character other than a-z, A-Z, 0-9, '.', '_' and '-'"
                                 + " at position "
                                 + i);
             }
@@ -42,7 +46,7 @@ public final class TopicNameValidator {
         return Optional.empty();
     }
 
-    /// Whether `name` belongs to Weir itself; such topics are not created by clients.
+    /// Returns whether `name` is an internal topic, which clients may not create.
     public static boolean isInternal(String name) {
         return INTERNAL.contains(name);
     }

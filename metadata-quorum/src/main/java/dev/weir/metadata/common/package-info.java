@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What the cluster calls its parts: topics, addresses, whose a setting is.
+/// Value types and validators shared across the metadata module: endpoints, configuration scopes,
+/// and the rules for topic and group names.
 @NullMarked
 package dev.weir.metadata.common;
 

@@ -5,15 +5,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// One dynamic configuration key: it can be changed while the cluster runs.
+/// The definition of a dynamic configuration key, which can be changed while the cluster is
+/// running.
 ///
-/// @param name as users write it
-/// @param type what values there are
-/// @param unit `bytes`, `ms`, ...; empty where there is none
-/// @param defaultText the value where nothing sets one; a formula in words if `isDefaultDerived`
+/// @param name the name that users specify
+/// @param type the valid values
+/// @param unit the unit, such as `bytes` or `ms`; empty if there is none
+/// @param defaultText the default value, or a description of its formula if `isDefaultDerived`
 /// @param isDefaultDerived whether the default depends on the topic's replication factor
-/// @param levels where it can be set
-/// @param doc what it does, for people; Markdown
+/// @param levels the levels at which the key can be set
+/// @param doc the description for users, in Markdown
 public record ConfigKey(
         String name,
         Type type,
@@ -25,54 +26,49 @@ public record ConfigKey(
 
     private static final int MAX_TEXT_LENGTH = 4_096;
 
-    /// Where a value can be set, the strongest first.
+    /// A level at which a value can be set, in order of decreasing precedence.
     public enum Level {
-        /// For one topic.
+        /// One topic.
         TOPIC,
-        /// For one consumer group.
+        /// One consumer group.
         GROUP,
-        /// For one broker.
+        /// One broker.
         BROKER,
-        /// For the whole cluster.
+        /// The whole cluster.
         CLUSTER,
-        /// In a broker's configuration file. Not for keys that the controller decides by.
+        /// A broker's configuration file. Not available for keys that affect the controller's
+        /// decisions.
         FILE
     }
 
-    /// What values a key takes.
+    /// The set of valid values of a key.
     public sealed interface Type {
 
-        /// A whole number.
-        ///
-        /// @param min inclusive
-        /// @param max inclusive
+        /// An integer from `min` to `max`, both inclusive.
         record WholeNumber(long min, long max) implements Type {}
 
-        /// One of a few words.
-        ///
-        /// @param values the words
+        /// One of a fixed list of strings.
         record Choice(List<String> values) implements Type {}
 
-        /// Text of a certain form.
+        /// A string that matches a regular expression.
         ///
-        /// @param pattern a regular expression that all of it matches; must not backtrack far
-        /// @param description the form, for people
+        /// @param pattern must match the whole value, and must not backtrack excessively
+        /// @param description a human-readable description of the format
         record Regex(String pattern, String description) implements Type {}
     }
 
-    /// Copies the levels.
     public ConfigKey {
         levels = Set.copyOf(levels);
     }
 
-    /// Why `text` is no value of this key.
-    ///
-    /// @return what it would have to be; empty if it is fine
+    /// Returns why `text` is not a valid value for this key, or empty if it is valid.
     public Optional<String> validate(String text) {
-        return isValid(text) ? Optional.empty() : Optional.of("it is not " + describeValidValues());
+        return isValid(text)
+                ? Optional.empty()
+                : Optional.of("it must be " + describeValidValues());
     }
 
-    /// The values there are, for people.
+    /// Returns a human-readable description of the valid values.
     public String describeValidValues() {
         return switch (type) {
             case Type.WholeNumber(var min, var max) ->
@@ -82,7 +78,7 @@ public record ConfigKey(
                             + (max == Long.MAX_VALUE ? "2^63-1" : Long.toString(max));
             case Type.Choice(var words) ->
                     words.size() == 1
-                            ? words.getFirst() + ", the only one that Weir has"
+                            ? words.getFirst() + ", the only value that Weir supports"
                             : "one of " + String.join(", ", words);
             case Type.Regex(_, var words) -> words;
         };

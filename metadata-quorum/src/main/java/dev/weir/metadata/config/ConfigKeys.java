@@ -10,19 +10,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// The dynamic keys that exist. A key is listed once something obeys it.
+/// Defines and validates the dynamic configuration keys of topics, brokers and the cluster. A key
+/// is listed here only if it has an effect.
 public final class ConfigKeys {
 
-    /// The value of [#DURABILITY] that waits for stable storage.
+    /// The value of [#DURABILITY] with which `acks=all` waits for stable storage.
     public static final String FSYNC = "fsync";
 
-    /// The value of [#DURABILITY] that waits for the page caches only.
+    /// The value of [#DURABILITY] with which `acks=all` waits only for the replicas' page caches.
     public static final String REPLICATED = "replicated";
 
-    /// In [#CLEANUP_POLICY]: old segments are removed.
+    /// The [#CLEANUP_POLICY] that deletes old segments.
     public static final String DELETE = "delete";
 
-    /// In [#CLEANUP_POLICY]: only the last record of each key stays.
+    /// The [#CLEANUP_POLICY] that keeps only the latest record of each key.
     public static final String COMPACT = "compact";
 
     /// The value of [#TIMESTAMP_TYPE] with which the leader sets timestamps.
@@ -32,7 +33,8 @@ public final class ConfigKeys {
     private static final long DAY_MS = 24 * 60 * 60 * 1000L;
     private static final int MAX_DISPLAYED_LENGTH = 64;
 
-    /// The controller does not see files and must not see two answers: topic or cluster only.
+    /// The levels of keys that the controller uses. It cannot read the nodes' files and needs a
+    /// single value per topic.
     private static final Set<ConfigKey.Level> TOPIC_OR_CLUSTER =
             Set.of(ConfigKey.Level.TOPIC, ConfigKey.Level.CLUSTER);
 
@@ -43,7 +45,7 @@ public final class ConfigKeys {
                     ConfigKey.Level.CLUSTER,
                     ConfigKey.Level.FILE);
 
-    /// What `acks=all` waits for.
+    /// The durability level that `acks=all` waits for.
     public static final ConfigKey DURABILITY =
             new ConfigKey(
                     "durability",
@@ -52,11 +54,11 @@ public final class ConfigKeys {
                     FSYNC,
                     false,
                     TOPIC_OR_CLUSTER,
-                    "What an acknowledgement of `acks=all` promises: `fsync`, the records are on"
-                            + " stable storage of every in-sync replica; `replicated`, they are in"
-                            + " its page cache.");
+                    "The guarantee of an `acks=all` acknowledgement. `fsync`: the records are on"
+                        + " the stable storage of every in-sync replica. `replicated`: they are in"
+                        + " the page cache of every in-sync replica.");
 
-    /// Kafka's way to ask for `durability=fsync`.
+    /// Kafka's equivalent of `durability=fsync`, when set to 1.
     public static final ConfigKey FLUSH_MESSAGES =
             new ConfigKey(
                     "flush.messages",
@@ -68,7 +70,7 @@ public final class ConfigKeys {
                     "While this is 1, the topic's durability is `fsync` regardless of the value of"
                             + " `durability`. Other values have no effect.");
 
-    /// Smallest in-sync set that takes `acks=all`.
+    /// The minimum ISR size for `acks=all`.
     public static final ConfigKey MIN_INSYNC_REPLICAS =
             new ConfigKey(
                     "min.insync.replicas",
@@ -77,11 +79,11 @@ public final class ConfigKeys {
                     "replication factor / 2 + 1",
                     true,
                     TOPIC_OR_CLUSTER,
-                    "How many replicas, the leader included, must be in sync for `acks=all` to be"
-                            + " taken. More than the replication factor counts as the replication"
-                            + " factor.");
+                    "The minimum number of in-sync replicas, including the leader, for a write with"
+                            + " `acks=all` to be accepted. A value above the replication factor is"
+                            + " treated as the replication factor.");
 
-    /// Where a segment ends by size.
+    /// The size at which a segment is rolled.
     public static final ConfigKey SEGMENT_BYTES =
             new ConfigKey(
                     "segment.bytes",
@@ -90,9 +92,10 @@ public final class ConfigKeys {
                     Integer.toString(256 * MIB),
                     false,
                     ALL_TOPIC_LEVELS,
-                    "A segment of the log is closed before it would grow beyond this.");
+                    "The maximum size of a log segment. A new segment is started before an append"
+                            + " would exceed it.");
 
-    /// Where a segment ends by age.
+    /// The age at which a segment is rolled.
     public static final ConfigKey SEGMENT_MS =
             new ConfigKey(
                     "segment.ms",
@@ -101,10 +104,10 @@ public final class ConfigKeys {
                     Long.toString(7 * DAY_MS),
                     false,
                     ALL_TOPIC_LEVELS,
-                    "A segment of the log is closed this long after its first record, at the next"
-                            + " append.");
+                    "The age at which a log segment is rolled, measured from its first record. The"
+                            + " roll happens at the next append.");
 
-    /// What happens to old records.
+    /// Whether old records are deleted, compacted or both.
     public static final ConfigKey CLEANUP_POLICY =
             new ConfigKey(
                     "cleanup.policy",
@@ -115,12 +118,12 @@ public final class ConfigKeys {
                     DELETE,
                     false,
                     ALL_TOPIC_LEVELS,
-                    "`delete`: whole segments are removed by `retention.ms` and `retention.bytes`;"
-                        + " `compact`: of the records of a key only the last one is kept; or both."
-                        + " If it is empty, all records are kept. A compacted topic rejects records"
-                        + " without a key.");
+                    "How old records are removed. `delete`: whole segments are deleted according to"
+                        + " `retention.ms` and `retention.bytes`. `compact`: only the latest record"
+                        + " of each key is kept. Both can be combined; if the value is empty, all"
+                        + " records are kept. A compacted topic rejects records without a key.");
 
-    /// How long deletions are seen.
+    /// How long tombstones are retained.
     public static final ConfigKey DELETE_RETENTION_MS =
             new ConfigKey(
                     "delete.retention.ms",
@@ -129,12 +132,12 @@ public final class ConfigKeys {
                     Long.toString(DAY_MS),
                     false,
                     ALL_TOPIC_LEVELS,
-                    "In a compacted topic, how long a record without a value, which deletes its"
-                        + " key, stays after everything before it was compacted. A lower value"
-                        + " applies without a preview: a consumer that lags by more than this can"
-                        + " miss deletions and keep deleted keys.");
+                    "How long a compacted topic retains a tombstone (a record without a value,"
+                        + " which deletes its key) after everything before it was compacted."
+                        + " Lowering it takes effect without a preview or confirmation. A consumer"
+                        + " that lags by more than this can miss deletions and keep deleted keys.");
 
-    /// How long records stay as they are.
+    /// The minimum age of a record before it is compacted.
     public static final ConfigKey MIN_COMPACTION_LAG_MS =
             new ConfigKey(
                     "min.compaction.lag.ms",
@@ -159,7 +162,7 @@ public final class ConfigKeys {
                         + " it is new. Checked every 5 seconds. Must not be less than"
                         + " `min.compaction.lag.ms`.");
 
-    /// How old records may become.
+    /// The time-based retention limit.
     public static final ConfigKey RETENTION_MS =
             new ConfigKey(
                     "retention.ms",
@@ -168,10 +171,10 @@ public final class ConfigKeys {
                     Long.toString(7 * DAY_MS),
                     false,
                     ALL_TOPIC_LEVELS,
-                    "A segment of the log is removed once its newest record is older than this; -1:"
-                            + " never.");
+                    "A log segment is deleted once its newest record is older than this. Set to -1"
+                            + " for no time limit.");
 
-    /// How large a partition may become.
+    /// The size-based retention limit per partition.
     public static final ConfigKey RETENTION_BYTES =
             new ConfigKey(
                     "retention.bytes",
@@ -180,10 +183,11 @@ public final class ConfigKeys {
                     "-1",
                     false,
                     ALL_TOPIC_LEVELS,
-                    "The oldest segment of a partition is removed while the others hold at least"
-                            + " this much; -1: never. Of each partition, on each replica.");
+                    "The size limit of each partition, on each replica. The oldest segment is"
+                        + " deleted as long as the remaining segments total at least this size. Set"
+                        + " to -1 for no size limit.");
 
-    /// Density of the offset index.
+    /// The spacing of entries in the offset index.
     public static final ConfigKey INDEX_INTERVAL_BYTES =
             new ConfigKey(
                     "index.interval.bytes",
@@ -192,7 +196,8 @@ public final class ConfigKeys {
                     "4096",
                     false,
                     ALL_TOPIC_LEVELS,
-                    "Bytes of log between two entries of a segment's index.");
+                    "The number of bytes of log data between two entries of a segment's offset"
+                            + " index.");
 
     /// Selects the source of record timestamps (KIP-32).
     public static final ConfigKey TIMESTAMP_TYPE =
@@ -207,7 +212,7 @@ public final class ConfigKeys {
                             + " `LogAppendTime`: the leader replaces them with its own time when it"
                             + " appends them, and the limits on producer timestamps do not apply.");
 
-    /// How far ahead a timestamp may be.
+    /// How far a record's timestamp may be in the future.
     public static final ConfigKey TIMESTAMP_AFTER_MAX_MS =
             new ConfigKey(
                     "message.timestamp.after.max.ms",
@@ -216,10 +221,10 @@ public final class ConfigKeys {
                     Long.toString(60 * 60 * 1000L),
                     false,
                     ALL_TOPIC_LEVELS,
-                    "Records whose timestamp lies further ahead of the broker's clock are"
-                            + " refused.");
+                    "How far a record's timestamp may be ahead of the broker's clock. Batches with"
+                            + " a later timestamp are rejected.");
 
-    /// How old a record may be when it comes.
+    /// How far a record's timestamp may be in the past.
     public static final ConfigKey TIMESTAMP_BEFORE_MAX_MS =
             new ConfigKey(
                     "message.timestamp.before.max.ms",
@@ -228,11 +233,11 @@ public final class ConfigKeys {
                     Long.toString(Long.MAX_VALUE),
                     false,
                     ALL_TOPIC_LEVELS,
-                    "Batches with a record that lies further behind the broker's clock are refused."
-                        + " With the value of `retention.ms` nothing is acknowledged that retention"
-                        + " would remove at once.");
+                    "How far a record's timestamp may be behind the broker's clock. Batches with an"
+                            + " earlier timestamp are rejected. Set it to `retention.ms` to avoid"
+                            + " acknowledging records that retention would delete immediately.");
 
-    /// How large a batch may be.
+    /// The maximum size of a record batch.
     public static final ConfigKey MAX_MESSAGE_BYTES =
             new ConfigKey(
                     "max.message.bytes",
@@ -241,8 +246,8 @@ public final class ConfigKeys {
                     "1048588",
                     false,
                     Set.of(ConfigKey.Level.TOPIC, ConfigKey.Level.BROKER, ConfigKey.Level.CLUSTER),
-                    "Largest record batch, all of its bytes, as it is sent. A node's file says"
-                            + " `message.max.bytes`.");
+                    "The maximum size of a record batch as it is sent, including its header. In a"
+                            + " node's configuration file, the key is `message.max.bytes`.");
 
     /// Bounds how long the committed offsets of an empty group are kept.
     public static final ConfigKey OFFSETS_RETENTION_MS =
@@ -257,7 +262,7 @@ public final class ConfigKeys {
                         + " commit. Lowering it needs confirmation (`--yes`); `--dry-run` does not"
                         + " list the affected groups.");
 
-    /// Keeps leaderships off a node.
+    /// Whether partition leadership is moved off a node.
     public static final ConfigKey LEADER_DRAIN =
             new ConfigKey(
                     "leader.drain",
@@ -266,10 +271,10 @@ public final class ConfigKeys {
                     "false",
                     false,
                     Set.of(ConfigKey.Level.BROKER),
-                    "Whether leaderships leave the node, and stay away, wherever another in-sync"
-                            + " replica can lead; `weir cluster drain` sets it.");
+                    "Whether to move partition leadership off this node, and keep it off, wherever"
+                            + " another in-sync replica can lead. Set by `weir cluster drain`.");
 
-    /// How often leaderships go back to where they belong.
+    /// The interval of the check that restores preferred leaders.
     public static final ConfigKey LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS =
             new ConfigKey(
                     "leader.imbalance.check.interval.seconds",
@@ -278,10 +283,10 @@ public final class ConfigKeys {
                     "300",
                     false,
                     Set.of(ConfigKey.Level.CLUSTER),
-                    "How often the controller looks whether nodes lead the partitions whose first"
-                            + " replica they are.");
+                    "How often the controller checks whether partitions are led by their preferred"
+                            + " (first) replica.");
 
-    /// How much may be elsewhere.
+    /// The tolerated share of a node's preferred leaderships that other nodes hold.
     public static final ConfigKey LEADER_IMBALANCE_PER_BROKER_PERCENTAGE =
             new ConfigKey(
                     "leader.imbalance.per.broker.percentage",
@@ -290,8 +295,9 @@ public final class ConfigKeys {
                     "10",
                     false,
                     Set.of(ConfigKey.Level.CLUSTER),
-                    "A node gets its partitions back once more than this share of them is led"
-                            + " elsewhere; 100 is never.");
+                    "The percentage of a node's preferred leaderships that other nodes may hold"
+                        + " before the controller moves them back. Set to 100 to disable automatic"
+                        + " leader rebalancing.");
 
     private static final TreeMap<String, ConfigKey> BY_NAME = new TreeMap<>();
 
@@ -324,34 +330,33 @@ public final class ConfigKeys {
 
     private ConfigKeys() {}
 
-    /// All keys that something obeys, sorted by name.
+    /// Returns all keys that have an effect, sorted by name.
     public static Collection<ConfigKey> all() {
         return Collections.unmodifiableCollection(BY_NAME.values());
     }
 
-    /// Kafka's keys that are only kept: they can be set and read, and nothing obeys them.
+    /// Returns the Kafka keys that can be set and read but have no effect.
     public static Collection<ConfigKey> ignored() {
         return IgnoredKafkaConfigs.all();
     }
 
-    /// Whether a key is one of [#ignored].
+    /// Returns whether a key is one of [#ignored].
     public static boolean isIgnored(String name) {
         return IgnoredKafkaConfigs.key(name).isPresent();
     }
 
-    /// Whether a key can be set for a topic.
+    /// Returns whether a key can be set for a topic.
     public static boolean isTopicLevel(ConfigKey key) {
         return key.levels().contains(ConfigKey.Level.TOPIC);
     }
 
-    /// The key of that name, be it obeyed or only kept.
+    /// Returns the key with this name, including ignored keys.
     public static Optional<ConfigKey> key(String name) {
         return Optional.ofNullable(BY_NAME.get(name)).or(() -> IgnoredKafkaConfigs.key(name));
     }
 
-    /// Why `value` cannot be set for `key` at `scope`; the controller's configuration rules.
-    ///
-    /// @return one sentence; empty if it can
+    /// Returns why `value` cannot be set for `key` at `scope`, or empty if it can. The controller
+    /// uses this to validate configuration changes.
     public static Optional<String> validate(ConfigScope scope, String key, String value) {
         var level =
                 switch (scope) {
@@ -363,9 +368,7 @@ public final class ConfigKeys {
         return validate(level, key, value);
     }
 
-    /// Why `value` cannot be set for `key` at `level`.
-    ///
-    /// @return one sentence; empty if it can
+    /// Returns why `value` cannot be set for `key` at `level`, or empty if it can.
     public static Optional<String> validate(ConfigKey.Level level, String key, String value) {
         var found = key(key).or(() -> GroupConfigKeys.key(key));
         if (found.isEmpty()) {
@@ -394,7 +397,8 @@ public final class ConfigKeys {
         };
     }
 
-    /// Untrusted text for a message: short, and without what a terminal or a log might obey.
+    /// Prepares untrusted text for an error message by shortening it and replacing control
+    /// characters.
     private static String sanitize(String text) {
         var sanitized = new StringBuilder();
         text.codePoints()

@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Resolves the value in effect for a configuration key: topic, then brokers, then cluster, then
-/// the [TopicDefaults] from the founding nodes' files, then the built-in default. A topic's value
-/// is the same on every node. Immutable.
+/// Resolves the value in effect for a configuration key. The order of precedence is topic, brokers,
+/// cluster, the [TopicDefaults] from the configuration files of the cluster's initial nodes, and
+/// the built-in default. A topic's value is the same on every node. Immutable.
 ///
-/// @param image the metadata
+/// @param image the cluster metadata
 /// @param nodeId the broker that [#forBroker] describes
 /// @param file this node's file defaults by key; used only until all founding nodes have reported
 public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String> file) {
 
-    /// Where a value comes from.
+    /// The source of a value.
     public enum Source {
         /// Set for the topic.
         TOPIC,
@@ -30,23 +30,19 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
         CLUSTER,
         /// Set in a configuration file.
         FILE,
-        /// Nobody set it.
+        /// The built-in default.
         DEFAULT
     }
 
-    /// A value and its origin.
-    ///
-    /// @param value in text form
-    /// @param source where it comes from
+    /// A value in text form, and its source.
     public record ResolvedValue(String value, Source source) {
 
-        /// The value of a key whose type is a number.
+        /// Returns the value of a numeric key.
         public long number() {
             return Long.parseLong(value);
         }
     }
 
-    /// Copies the file's values.
     public ConfigResolver {
         file = Map.copyOf(file);
     }
@@ -58,9 +54,7 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
 
     /// Returns the value in effect for a topic.
     ///
-    /// @param key what is asked for
-    /// @param topicId the topic
-    /// @param replicationFactor its replicas, for defaults that depend on them
+    /// @param replicationFactor the topic's replication factor, for defaults that depend on it
     public ResolvedValue forTopic(ConfigKey key, UUID topicId, int replicationFactor) {
         var resolved = configured(key, topicId, replicationFactor);
         if (key.name().equals(ConfigKeys.DURABILITY.name())

@@ -6,7 +6,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The base unit of a numeric setting, and its conversion from and to text such as `7d` or `10GiB`.
+/// Parses and formats numeric settings with unit suffixes, such as `7d` or `10GiB`. Each constant
+/// is a base unit in which values are stored.
 ///
 /// Suffixes are case-sensitive and follow a whole number directly. Suffixes that have more than one
 /// common meaning (`M`, `GB`, `y`) are rejected. Thread-safe.

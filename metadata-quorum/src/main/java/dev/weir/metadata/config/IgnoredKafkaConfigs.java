@@ -11,9 +11,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Kafka's keys that nothing here obeys. They are kept and given back: programs that keep topics as
-/// they are described set them, read them, and begin anew if they are not there. A value that would
-/// promise what Weir does not do is refused.
+/// Defines the Kafka configuration keys that Weir accepts, stores and returns, but that have no
+/// effect.
+///
+/// They exist for tools that manage topics declaratively, which set a key, read it back, and start
+/// over if it is missing. A value that would promise behavior that Weir lacks is rejected.
 final class IgnoredKafkaConfigs {
 
     private static final long UNLIMITED = Long.MAX_VALUE;
@@ -29,20 +31,20 @@ final class IgnoredKafkaConfigs {
                 "compression.type",
                 choice("producer", "uncompressed", "none", "gzip", "snappy", "lz4", "zstd"),
                 "producer",
-                "Batches stay as their producers compressed them.");
-        addTopicKey("compression.gzip.level", number(-1, 9), "-1", "As `compression.type`.");
-        addTopicKey("compression.lz4.level", number(1, 17), "9", "As `compression.type`.");
-        addTopicKey("compression.zstd.level", number(-131_072, 22), "3", "As `compression.type`.");
+                "Batches keep the compression that the producer chose.");
+        addTopicKey("compression.gzip.level", number(-1, 9), "-1", "See `compression.type`.");
+        addTopicKey("compression.lz4.level", number(1, 17), "9", "See `compression.type`.");
+        addTopicKey("compression.zstd.level", number(-131_072, 22), "3", "See `compression.type`.");
         addTopicKey(
                 "unclean.leader.election.enable",
                 choice("false"),
                 "false",
-                "Only `weir cluster elect-leaders` elects a leader that may lack records.");
+                "An unclean election happens only on request, with `weir cluster elect-leaders`.");
         addTopicKey(
                 "min.cleanable.dirty.ratio",
                 new ConfigKey.Type.Regex("0(\\.\\d+)?|1(\\.0+)?|\\.\\d+", "a number in 0..1"),
                 "0.5",
-                "The log is compacted when that is worth its cost.");
+                "Weir decides automatically when compaction is worthwhile.");
         addTopicKey(
                 "flush.ms",
                 number(0, UNLIMITED),
@@ -52,47 +54,57 @@ final class IgnoredKafkaConfigs {
                 "message.timestamp.difference.max.ms",
                 number(0, UNLIMITED),
                 String.valueOf(UNLIMITED),
-                "`message.timestamp.before.max.ms` and `message.timestamp.after.max.ms` say it.");
+                "Use `message.timestamp.before.max.ms` and `message.timestamp.after.max.ms`"
+                        + " instead.");
         addTopicKey(
                 "message.format.version",
                 new ConfigKey.Type.Regex("[0-9A-Za-z.-]{1,32}", "a version"),
                 "3.0-IV1",
-                "Records are stored in the one format there is.");
+                "Records are always stored in message format v2.");
         addTopicKey(
                 "message.downconversion.enable",
                 new ConfigKey.Type.Choice(BOOLEANS),
                 "true",
-                "As `message.format.version`.");
+                "See `message.format.version`.");
         addTopicKey(
-                "segment.index.bytes", number(4, Integer.MAX_VALUE), "10485760", "Indexes grow.");
+                "segment.index.bytes",
+                number(4, Integer.MAX_VALUE),
+                "10485760",
+                "Indexes grow as needed.");
         addTopicKey(
-                "segment.jitter.ms", number(0, UNLIMITED), "0", "Segments end when they are due.");
+                "segment.jitter.ms",
+                number(0, UNLIMITED),
+                "0",
+                "Segments are rolled without jitter.");
         addTopicKey(
-                "preallocate", new ConfigKey.Type.Choice(BOOLEANS), "false", "Weir decides it.");
+                "preallocate",
+                new ConfigKey.Type.Choice(BOOLEANS),
+                "false",
+                "Weir manages preallocation automatically.");
         addTopicKey(
                 "file.delete.delay.ms",
                 number(0, UNLIMITED),
                 "60000",
-                "Readers keep what they read.");
+                "A segment's files are deleted after the last read of them has finished.");
         addTopicKey(
                 "remote.storage.enable",
                 choice("false"),
                 "false",
-                "All records are on the nodes' disks.");
+                "Weir has no tiered storage; all records are on the nodes' disks.");
         for (var name : List.of("remote.log.copy.disable", "remote.log.delete.on.disable")) {
             addTopicKey(
                     name,
                     new ConfigKey.Type.Choice(BOOLEANS),
                     "false",
-                    "As `remote.storage.enable`.");
+                    "See `remote.storage.enable`.");
         }
         addTopicKey(
-                "local.retention.ms", number(-2, UNLIMITED), "-2", "As `remote.storage.enable`.");
+                "local.retention.ms", number(-2, UNLIMITED), "-2", "See `remote.storage.enable`.");
         addTopicKey(
                 "local.retention.bytes",
                 number(-2, UNLIMITED),
                 "-2",
-                "As `remote.storage.enable`.");
+                "See `remote.storage.enable`.");
         for (var side : List.of("leader", "follower")) {
             addTopicKey(
                     side + ".replication.throttled.replicas",
@@ -161,7 +173,7 @@ final class IgnoredKafkaConfigs {
             String defaultText,
             Set<Level> levels,
             String explanation) {
-        var doc = "Kept for programs that set it; it has no effect. " + explanation;
+        var doc = "Stored for compatibility with Kafka. It has no effect. " + explanation;
         BY_NAME.put(name, new ConfigKey(name, type, "", defaultText, false, levels, doc));
     }
 

@@ -4,24 +4,25 @@ package dev.weir.metadata.config;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ConfigsImage;
 
-/// The settings that decide where leaderships go; the same on every node.
+/// Reads the settings for leader draining and preferred leader rebalancing from the cluster
+/// metadata. The results are the same on every node.
 public final class LeaderBalanceConfig {
 
     private LeaderBalanceConfig() {}
 
-    /// Whether leaderships leave the node.
+    /// Returns whether `leader.drain` is set for the node, so that leadership is moved off it.
     public static boolean isDrained(ConfigsImage configs, int nodeId) {
         return configs.explicitValue(new ConfigScope.Broker(nodeId), ConfigKeys.LEADER_DRAIN.name())
                 .map(Boolean::parseBoolean)
                 .orElse(false);
     }
 
-    /// How often preferred leaders are looked at, in milliseconds.
+    /// Returns the interval of the preferred leader check, in milliseconds.
     public static long imbalanceCheckMs(ConfigsImage configs) {
         return 1_000 * number(configs, ConfigKeys.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS);
     }
 
-    /// Share of a node's preferred leaderships that may be elsewhere, in percent.
+    /// Returns the percentage of a node's preferred leaderships that other nodes may hold.
     public static long imbalancePercent(ConfigsImage configs) {
         return number(configs, ConfigKeys.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE);
     }

@@ -4,17 +4,16 @@ package dev.weir.metadata.config;
 import java.util.Collection;
 import java.util.Optional;
 
-/// Finds the known name that a mistyped one was meant to be.
+/// Suggests the closest known name for a mistyped one, for "did you mean" messages.
 public final class NameSuggester {
 
     private static final int MAX_LENGTH = 100;
 
     private NameSuggester() {}
 
-    /// The known name with the fewest edits to `wanted`, if a third of its letters or fewer differ.
-    ///
-    /// @param input what was written; longer than 100 characters has no near name
-    /// @param known every name there is
+    /// Returns the known name with the smallest edit distance to `input`, provided that the
+    /// distance is at most 2 or at most a third of the input's length. Returns empty for input
+    /// longer than 100 characters.
     public static Optional<String> suggest(String input, Collection<String> known) {
         if (input.length() > MAX_LENGTH) {
             return Optional.empty();
@@ -31,7 +30,7 @@ public final class NameSuggester {
         return best;
     }
 
-    /// Levenshtein distance.
+    /// Returns the Levenshtein distance.
     private static int editDistance(String a, String b) {
         var above = new int[b.length() + 1];
         for (var j = 0; j <= b.length(); j++) {

@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The topic defaults that a cluster takes from the configuration files of its founding nodes (ADR
-/// 29).
+/// Derives cluster-wide topic defaults from the configuration files of the cluster's initial
+/// (founding) nodes, so that all nodes apply the same values (ADR 29).
 ///
 /// The founding nodes are the voters and registered brokers at the time of the first report. Each
 /// reports its file once. The merged values are stored as cluster configuration under reserved
@@ -53,7 +53,7 @@ public final class TopicDefaults {
         return PREFIX + key.name();
     }
 
-    /// Whether only the controller may write this key.
+    /// Returns whether only the controller may write this key.
     public static boolean isReserved(String name) {
         return name.startsWith(PREFIX);
     }
@@ -93,9 +93,9 @@ public final class TopicDefaults {
 
     /// Returns the value of `key` that the files give, or empty if the built-in default applies.
     ///
-    /// While the file of a registered broker is unknown, it might keep more than the known ones.
-    /// Until then each node uses its own file, except that these defaults delete and compact
-    /// nothing.
+    /// While a registered broker has not reported its file, that file might retain more data than
+    /// the known ones. Until then each node uses its own file, except that these defaults delete
+    /// and compact nothing.
     static Optional<String> value(ClusterImage image, ConfigKey key, Map<String, String> ownFile) {
         if (unreportedBrokers(image).isEmpty()) {
             return image.configs().explicitValue(CLUSTER, storedName(key));
@@ -134,7 +134,7 @@ public final class TopicDefaults {
                 : Long.toString(Math.max(a, b));
     }
 
-    /// Whether two valid values of one of the [#keys] mean the same.
+    /// Returns whether two valid values of one of the [#keys] are equivalent.
     public static boolean isSame(ConfigKey key, String first, String second) {
         return switch (key.type()) {
             case ConfigKey.Type.WholeNumber _ -> Long.parseLong(first) == Long.parseLong(second);

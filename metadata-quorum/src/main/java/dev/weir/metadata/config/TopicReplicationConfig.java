@@ -23,19 +23,15 @@ public final class TopicReplicationConfig {
         return Math.clamp(usable, 1, DEFAULT_REPLICATION_FACTOR);
     }
 
-    /// Replicas that must be in sync for `acks=all`: the topic's or the cluster's setting, else a
-    /// majority; never more than the topic has.
-    ///
-    /// @param configs what was set
-    /// @param topicId the topic
-    /// @param replicationFactor replicas of the partition
+    /// Returns the minimum ISR size for `acks=all`: the topic's or the cluster's setting, or else a
+    /// majority of the replicas. Never exceeds `replicationFactor`.
     public static int minInsyncReplicas(ConfigsImage configs, UUID topicId, int replicationFactor) {
         return configs.resolve(topicId, ConfigKeys.MIN_INSYNC_REPLICAS.name())
                 .map(value -> Math.min(Integer.parseInt(value), replicationFactor))
                 .orElseGet(() -> defaultMinInsync(replicationFactor));
     }
 
-    /// Whether the topic's durability is `fsync`.
+    /// Returns whether the topic's durability is `fsync`.
     public static boolean isFsync(ConfigsImage configs, UUID topicId) {
         return flushesEveryRecord(configs, topicId)
                 || configs.resolve(topicId, ConfigKeys.DURABILITY.name())
@@ -43,7 +39,7 @@ public final class TopicReplicationConfig {
                         .equals(ConfigKeys.FSYNC);
     }
 
-    /// Whether the topic has `flush.messages=1`, which overrides `durability`.
+    /// Returns whether the topic has `flush.messages=1`, which overrides `durability`.
     static boolean flushesEveryRecord(ConfigsImage configs, UUID topicId) {
         return configs.explicitValue(
                         new ConfigScope.Topic(topicId), ConfigKeys.FLUSH_MESSAGES.name())

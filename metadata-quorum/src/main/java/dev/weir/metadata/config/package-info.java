@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The dynamic configuration: which keys exist, what their values may be, and which value counts.
+/// Defines, validates and resolves dynamic configuration. `ConfigKeys` and `GroupConfigKeys` list
+/// the keys, and `ConfigResolver` determines the value in effect for a topic, broker or group.
 ///
-/// Holds no state. Sees records and images; the controller and the brokers see it.
+/// This package holds no state. It depends on metadata records and images, and is used by the
+/// controller and the brokers.
 @NullMarked
 package dev.weir.metadata.config;
 

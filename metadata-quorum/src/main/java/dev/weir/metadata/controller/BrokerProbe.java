@@ -3,13 +3,15 @@ package dev.weir.metadata.controller;
 
 import dev.weir.metadata.common.Endpoint;
 
-/// Finds out whether anything listens where a broker said it would.
+/// Checks whether a broker's endpoint refuses connections, which lets the controller detect a dead
+/// process before its session times out.
 @FunctionalInterface
 public interface BrokerProbe {
 
-    /// Connects and hangs up. May block for its own short timeout; called on a thread of its own.
+    /// Opens a connection and closes it again. Called on a separate thread, and may block for a
+    /// short timeout.
     ///
-    /// @return true only if the connection was refused: no process listens there. A timeout, or any
-    ///   other failure, proves nothing
+    /// @return `true` only if the connection was refused, so that no process is listening; a
+    ///   timeout or any other failure is inconclusive
     boolean isRefused(Endpoint endpoint);
 }

@@ -3,16 +3,17 @@ package dev.weir.metadata.controller;
 
 import dev.weir.metadata.controller.core.Heartbeat;
 
-/// One broker process's heartbeat stream, seen from the controller. Fenced when it stays silent for
-/// the session timeout (2 s), or closes.
+/// The controller's end of one broker process's heartbeat stream. The broker is fenced if it sends
+/// no heartbeat for the session timeout (2 s), or if the stream closes and its port refuses
+/// connections.
 ///
-/// **Threading:** any thread; nothing blocks.
+/// Thread-safe; no method blocks.
 public interface BrokerSession extends AutoCloseable {
 
-    /// The broker lives. Sent every 300 ms.
+    /// Delivers a heartbeat from the broker, which sends one every `broker.heartbeat.interval.ms`.
     void heartbeat(Heartbeat heartbeat);
 
-    /// The stream ended, for whatever reason. Idempotent.
+    /// Reports that the stream has ended, for any reason. Idempotent.
     @Override
     void close();
 }

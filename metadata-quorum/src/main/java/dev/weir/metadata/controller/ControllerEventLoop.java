@@ -33,24 +33,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
-/// The controller's thread.
+/// The controller's single-threaded event loop. Passes commands, heartbeats and metadata log events
+/// to the [ActiveController] and executes the resulting effects.
 ///
-/// **Threading:** the thread in [#run] owns the [ActiveController] and the callers that wait; every
-/// other thread only enqueues.
+/// The thread in [#run] owns the [ActiveController] and the pending commands. Other threads only
+/// enqueue work.
 ///
-/// **Bound:** [#MAX_QUEUED_COMMANDS] commands wait in the mailbox, more are refused as busy. The
-/// log's own events are not refused, because losing one would part the controller from the log;
-/// their number is bounded by the proposals in flight, the brokers, and two for a change of
-/// leadership.
+/// At most [#MAX_QUEUED_COMMANDS] commands are queued; further ones are rejected as busy. Events of
+/// the metadata log are never rejected, because losing one would put the controller out of step
+/// with the log. Their number is bounded by the proposals in flight, the number of brokers, and two
+/// per leadership change.
 public final class ControllerEventLoop implements ControllerGateway, AutoCloseable {
 
-    /// Commands in the mailbox. The core bounds those it has taken out of it.
+    /// The maximum number of commands in the mailbox. The [ActiveController] separately bounds
+    /// those that it has dequeued.
     public static final int MAX_QUEUED_COMMANDS = 1_024;
 
     private static final Logger LOG = LoggerFactory.getLogger(ControllerEventLoop.class);
     private static final long STANDBY_WAIT_NS = TimeUnit.HOURS.toNanos(1);
 
-    /// Brokers send a heartbeat twice a second.
+    /// The network stall from which ticks are skipped. It is on the order of the brokers' heartbeat
+    /// interval.
     private static final long MAX_NETWORK_STALL_MS = 500;
 
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(5);
@@ -73,7 +76,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     private @Nullable MetadataLog log;
     private @Nullable VoterSet voters;
 
-    /// Offset of the newest image the controller was told of.
+    /// The offset of the newest image passed to the controller.
     private volatile long offset;
 
     private volatile LongSupplier networkStallMs = () -> 0;
@@ -84,14 +87,15 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     private volatile long toleratedWorkMs;
     private volatile boolean isStopped;
 
-    /// Whether the log's entries concern the controller: between a "ready" and a "lost".
+    /// Whether applied entries are passed to the controller: from `onLeaderReady` until
+    /// `onLeadershipLost`.
     private volatile boolean isLeading;
 
-    /// @param settings the core's times and limits
-    /// @param configValidator the configuration keys that exist
-    /// @param probe how to find out about brokers that went silent
-    /// @param halt called when the core breaks an invariant
-    /// @param nodeId this node
+    /// @param settings the controller's timeouts and limits
+    /// @param configValidator validates configuration changes
+    /// @param probe checks brokers whose heartbeat stream has closed
+    /// @param halt called when the controller violates an invariant
+    /// @param nodeId this node's id
     public ControllerEventLoop(
             ControllerSettings settings,
             ConfigValidator configValidator,
@@ -112,25 +116,26 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         this.thread.setDaemon(true);
     }
 
-    /// Begins to work through the mailbox. Once.
+    /// Starts the event loop. Must be called only once.
     ///
-    /// @param metadataLog where proposals go
-    /// @param voterSet who votes on them; null where that never changes
+    /// @param metadataLog the log to which batches are proposed
+    /// @param voterSet changes the quorum's voters; `null` if they never change
     public void start(MetadataLog metadataLog, @Nullable VoterSet voterSet) {
         log = metadataLog;
         voters = voterSet;
         thread.start();
     }
 
-    /// @param supplier how long the threads that bring heartbeats have been standing still, on a
-    ///   disk that hangs for example. Meanwhile no tick comes, so that nobody is taken for silent:
-    ///   the core gives all brokers the time that a tick is late. Asked by this loop's thread.
+    /// Sets the source of the time, in milliseconds, for which the threads that deliver heartbeats
+    /// have been stalled, for example on a hung disk. Ticks are skipped during a stall, so that no
+    /// broker times out: the controller extends all sessions by the delay of the next tick. The
+    /// supplier is called on the event loop's thread.
     public void setNetworkStallSupplier(LongSupplier supplier) {
         networkStallMs = supplier;
     }
 
-    /// Sets how the controller asks an endpoint for its process. Until this is called, it can only
-    /// find out that a connection is refused. Thread-safe.
+    /// Sets the probe that identifies the process at an endpoint. Until this is called, the
+    /// controller can only detect a refused connection. Thread-safe.
     public void setIdentityProbe(IdentityProbe newProbe) {
         identityProbe = newProbe;
     }
@@ -152,12 +157,13 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         return toleratedWorkMs;
     }
 
-    /// Whether this node's controller decides.
+    /// Returns whether this node is the active controller.
     public boolean isActive() {
         return isActive;
     }
 
-    /// This node leads and has applied everything of earlier terms. Apply thread.
+    /// Reports that this node is the quorum leader and has applied all entries of earlier terms.
+    /// Called on the apply thread.
     public void onLeaderReady(long term, ClusterImage applied) {
         isLeading = true;
         mailbox.add(
@@ -168,7 +174,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 });
     }
 
-    /// This node does not lead any longer. Any thread.
+    /// Reports that this node is no longer the quorum leader. Thread-safe.
     public void onLeadershipLost() {
         isLeading = false;
         mailbox.add(
@@ -180,7 +186,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 });
     }
 
-    /// An entry was applied or skipped. Apply thread, in log order.
+    /// Reports that a log entry was applied or skipped. Called on the apply thread, in log order.
     public void onApplied(long term, long index, MetadataBatch batch, ApplyResult result) {
         if (isLeading) {
             mailbox.add(
@@ -205,14 +211,16 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
             future.complete(
                     new CommandOutcome.Rejected(
                             new CommandRejection(
-                                    CommandRejection.Code.BUSY, "the controller's mailbox is full"),
+                                    CommandRejection.Code.BUSY,
+                                    "the controller's command queue is full"),
                             offset));
             return future;
         }
         var deadlineNs = System.nanoTime() + timeout.toNanos();
         mailbox.add(new QueuedCommand(command, deadlineNs, future));
         if (isStopped) {
-            // The loop may have emptied its mailbox just before; nobody else would answer.
+            // The loop may have just drained its mailbox for the last time, in which case nothing
+            // else would complete the future.
             future.complete(STOPPED);
         }
         return future;
@@ -226,7 +234,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                     new CommandOutcome.Rejected(
                             new CommandRejection(
                                     CommandRejection.Code.BUSY,
-                                    "the deadline passed in the mailbox"),
+                                    "the command timed out in the controller's queue"),
                             offset));
             return;
         }
@@ -238,7 +246,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         handle(new ControllerEvent.CommandReceived(commandId, queued.command));
     }
 
-    /// Who votes is no record, so the core has no part in it.
+    /// Voter changes are not metadata records, so they bypass the [ActiveController].
     private void changeVoters(long commandId, ControllerCommand.VoterCommand change) {
         var set = voters;
         if (set == null || !isActive) {
@@ -265,7 +273,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         try {
             while (!isStopped) {
                 if (controller.isStandby()) {
-                    // No tick is due, so that a node that leads nothing wakes for nothing.
+                    // A standby controller needs no ticks, so avoid waking up.
                     nextTickNs = System.nanoTime() + STANDBY_WAIT_NS;
                 }
                 var waitNs = pendingCommands.nextDeadlineNs(nextTickNs);
@@ -289,10 +297,10 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 }
             }
         } catch (InterruptedException e) {
-            // Only close interrupts.
+            // An interrupt is treated as a request to stop.
             Thread.currentThread().interrupt();
         } catch (RuntimeException | Error e) {
-            halt.halt("the controller broke an invariant", e);
+            halt.halt("the controller failed with an internal error", e);
         } finally {
             stop();
         }
@@ -324,18 +332,18 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                     pendingCommands.complete(reply.commandId(), withHint(reply.outcome()));
             case ControllerEffect.Activated activated ->
                     LOG.info(
-                            "active controller: term={} activationId={}",
+                            "This node is now the active controller: term={} activationId={}",
                             activated.term(),
                             activated.activationId());
             case ControllerEffect.Deactivated renounced ->
-                    LOG.info("controller activation given up: {}", renounced.reason());
+                    LOG.info("This node's controller is no longer active: {}", renounced.reason());
             case ControllerEffect.SessionEnded(var nodeId, var incarnation, var cause) ->
                     LOG.info(
-                            "broker {} counts as gone, {}: incarnation={}",
+                            "The session of broker {} has ended because {}: incarnation={}",
                             nodeId,
                             switch (cause) {
-                                case REFUSED -> "its port refuses";
-                                case TIMED_OUT -> "it was silent for the session timeout";
+                                case REFUSED -> "its port refuses connections";
+                                case TIMED_OUT -> "it sent no heartbeat within the session timeout";
                             },
                             incarnation);
             case ControllerEffect.Probe target -> probe(target);
@@ -354,7 +362,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 .thenAccept(
                         outcome -> {
                             switch (outcome) {
-                                // Told by the log's own entry, which came before this.
+                                // The outcome was already delivered through onApplied().
                                 case ProposalOutcome.Applied _, ProposalOutcome.Skipped _ -> {}
                                 case ProposalOutcome.Unknown unknown ->
                                         enqueue(
@@ -366,7 +374,8 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                         });
     }
 
-    /// The core does not know who leads the quorum.
+    /// Adds the quorum leader to a `NotController` outcome, because the [ActiveController] does not
+    /// track it.
     private CommandOutcome withHint(CommandOutcome outcome) {
         return outcome instanceof CommandOutcome.NotController
                 ? new CommandOutcome.NotController(metadataLog().leaderHint())
@@ -374,7 +383,10 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     }
 
     private void probe(ControllerEffect.Probe target) {
-        LOG.info("broker {} has no stream: probing {}", target.nodeId(), target.endpoint());
+        LOG.info(
+                "Broker {} has no heartbeat stream; probing {}",
+                target.nodeId(),
+                target.endpoint());
         Thread.ofVirtual()
                 .name("weir-probe-" + target.nodeId())
                 .start(
@@ -404,12 +416,13 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
 
     private MetadataLog metadataLog() {
         if (log == null) {
-            throw new IllegalStateException("not started");
+            throw new IllegalStateException("the controller event loop has not been started");
         }
         return log;
     }
 
-    /// Stops the thread; every waiting caller hears [CommandOutcome.Unknown]. Idempotent.
+    /// Stops the thread and completes all pending commands with [CommandOutcome.Unknown].
+    /// Idempotent.
     @Override
     public void close() {
         isStopped = true;
@@ -428,7 +441,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         }
     }
 
-    /// A command on its way to the controller's thread.
+    /// A command in the mailbox.
     private final class QueuedCommand implements Runnable {
 
         private final ControllerCommand command;

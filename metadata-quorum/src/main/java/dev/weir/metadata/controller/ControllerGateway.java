@@ -8,25 +8,25 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/// The way to the active controller: commands, and brokers' liveness.
+/// Submits commands and broker heartbeats to the active controller.
 ///
-/// **Threading:** any thread; nothing here blocks. Stages complete on the controller's thread, so
-/// what hangs on them only enqueues.
+/// Thread-safe; no method blocks. The returned stages complete on the controller's thread, so
+/// dependent actions must only enqueue work.
 public interface ControllerGateway {
 
-    /// Asks the active controller to decide something.
+    /// Submits a command to the active controller.
     ///
-    /// @param command what is wanted
-    /// @param timeout how long the caller waits; then the answer is [CommandOutcome.Unknown]
-    /// @return never completes exceptionally. When it is [CommandOutcome.Committed], this node's
-    ///   image already shows the effect
+    /// @param timeout the time after which the outcome is [CommandOutcome.Unknown]
+    /// @return a stage that never completes exceptionally; if the outcome is
+    ///   [CommandOutcome.Committed], this node's image already reflects it
     CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout);
 
-    /// A registered broker's heartbeat stream is up. Until then it is fenced.
+    /// Opens the heartbeat session of a registered broker. The broker stays fenced until it has
+    /// one.
     ///
-    /// A session outlives changes of the controller: a new one is told of every open session.
+    /// A session survives controller failover: a new controller is notified of every open session.
     ///
-    /// @param nodeId the broker
-    /// @param incarnation the process that registered
+    /// @param nodeId the broker's node id
+    /// @param incarnation the id of the process that registered
     BrokerSession openSession(int nodeId, UUID incarnation);
 }

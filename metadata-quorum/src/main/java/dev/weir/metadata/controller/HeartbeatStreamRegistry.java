@@ -14,30 +14,31 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/// Heartbeat streams that end in this process.
+/// Tracks the broker heartbeat streams that are connected to this node, and forwards their events
+/// to the controller while this node is the quorum leader.
 ///
-/// **Threading:** the list belongs to the controller's thread; the sessions handed out may be used
-/// by any thread, which only enqueues.
+/// The list of streams is confined to the controller's thread. The returned sessions are
+/// thread-safe, because they only enqueue events.
 final class HeartbeatStreamRegistry {
 
     private final Consumer<Runnable> mailbox;
     private final Consumer<ControllerEvent> controller;
     private final List<Session> open = new ArrayList<>();
 
-    /// What streams have told, in order. Each is announced in the mailbox too.
+    /// The streams' events, in order. Each also schedules a [#drain] in the controller's mailbox.
     private final ConcurrentLinkedQueue<Runnable> pendingEvents = new ConcurrentLinkedQueue<>();
 
-    /// Written by the controller's thread.
+    /// Written only by the controller's thread.
     private volatile boolean isLeading;
 
-    /// @param mailbox runs work on the controller's thread, in order
-    /// @param controller takes events on that thread
+    /// @param mailbox runs tasks on the controller's thread, in order
+    /// @param controller handles events on that thread
     HeartbeatStreamRegistry(Consumer<Runnable> mailbox, Consumer<ControllerEvent> controller) {
         this.mailbox = mailbox;
         this.controller = controller;
     }
 
-    /// Any thread.
+    /// Opens a session for a new stream. Thread-safe.
     BrokerSession open(int nodeId, UUID incarnation) {
         var session = new Session(nodeId, incarnation);
         enqueue(
@@ -53,22 +54,23 @@ final class HeartbeatStreamRegistry {
         mailbox.accept(this::drain);
     }
 
-    /// Takes in all that streams have told, ahead of what else waits in the mailbox. Who judges
-    /// them has to have heard them: a controller that is seconds behind would take every broker for
-    /// silent, and each one that it fences gives it more to do.
+    /// Processes all pending stream events ahead of the rest of the mailbox. This must happen
+    /// before session timeouts are checked. Otherwise a controller that is seconds behind would
+    /// time out every broker, and each fencing would add to its backlog.
     void drain() {
         for (var task = pendingEvents.poll(); task != null; task = pendingEvents.poll()) {
             task.run();
         }
     }
 
-    /// This node leads now: its controller, which knows no stream, is told of every one there is.
+    /// Reports all open streams to the controller, which starts without any after this node becomes
+    /// the leader.
     void onBecameLeader() {
         isLeading = true;
         open.forEach(session -> dispatch(session.openedEvent()));
     }
 
-    /// This node does not lead any longer: its controller has forgotten all streams.
+    /// Stops forwarding events. The controller discards its streams when it loses leadership.
     void onLostLeadership() {
         isLeading = false;
     }
@@ -84,7 +86,7 @@ final class HeartbeatStreamRegistry {
         }
     }
 
-    /// **Bound:** at most one heartbeat waits in the mailbox; a later one takes its place.
+    /// One heartbeat stream. At most one of its heartbeats is queued; a newer one replaces it.
     private final class Session implements BrokerSession {
 
         private final int nodeId;
@@ -102,8 +104,8 @@ final class HeartbeatStreamRegistry {
             return new ControllerEvent.StreamOpened(nodeId, incarnation);
         }
 
-        /// One that comes while this node does not lead is for nobody: a controller that begins
-        /// counts from then on.
+        /// Drops the heartbeat unless this node is the leader. A new controller starts all session
+        /// timeouts afresh.
         @Override
         public void heartbeat(Heartbeat heartbeat) {
             if (!isLeading) {
@@ -117,7 +119,7 @@ final class HeartbeatStreamRegistry {
 
         private void deliver() {
             var event = pendingHeartbeat.getAndSet(null);
-            // One that overtook the end of its stream would open it again.
+            // A heartbeat that is delivered after its stream closed would reopen the session.
             if (event != null && open.contains(this)) {
                 dispatch(event);
             }

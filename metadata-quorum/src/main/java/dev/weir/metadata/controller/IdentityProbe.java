@@ -4,7 +4,7 @@ package dev.weir.metadata.controller;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.IdentityProbeResult;
 
-/// Finds out which broker process listens on an internal endpoint.
+/// Identifies the broker process that is listening on an internal endpoint.
 @FunctionalInterface
 public interface IdentityProbe {
 

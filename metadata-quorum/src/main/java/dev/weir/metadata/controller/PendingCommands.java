@@ -9,14 +9,15 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 
-/// Who waits for which command, and until when. Owned by the controller's thread.
+/// Tracks the futures and deadlines of controller commands that are awaiting an outcome. Not
+/// thread-safe: confined to the controller's thread.
 final class PendingCommands {
 
     private final Map<Long, CompletableFuture<CommandOutcome>> byId = new HashMap<>();
     private final PriorityQueue<Deadline> deadlines = new PriorityQueue<>();
     private long lastId;
 
-    /// @return the command's id, unique in this process
+    /// Registers a command and returns its id, which is unique in this process.
     long add(CompletableFuture<CommandOutcome> future, long deadlineNs) {
         var commandId = ++lastId;
         byId.put(commandId, future);
@@ -24,7 +25,7 @@ final class PendingCommands {
         return commandId;
     }
 
-    /// Answers a caller, if it still waits.
+    /// Completes a command if it is still pending.
     void complete(long commandId, CommandOutcome outcome) {
         var future = byId.remove(commandId);
         if (future != null) {
@@ -32,17 +33,18 @@ final class PendingCommands {
         }
     }
 
-    /// Answers those whose deadline has passed: their commands may be on their way.
+    /// Completes the commands whose deadline has passed with `Unknown`, because they may still be
+    /// committed.
     void expire(long nowNs) {
         for (var next = deadlines.peek();
                 next != null && (nowNs - next.atNs() >= 0 || !byId.containsKey(next.commandId()));
                 next = deadlines.peek()) {
             deadlines.remove();
-            complete(next.commandId(), new CommandOutcome.Unknown("the deadline passed"));
+            complete(next.commandId(), new CommandOutcome.Unknown("the command timed out"));
         }
     }
 
-    /// @return when to look again; `otherwise` if nobody waits for less
+    /// Returns the earliest deadline, or `defaultNs` if that is earlier or there is none.
     long nextDeadlineNs(long defaultNs) {
         var next = deadlines.peek();
         return next == null || next.atNs() - defaultNs > 0 ? defaultNs : next.atNs();

@@ -3,7 +3,8 @@ package dev.weir.metadata.controller;
 
 import dev.weir.metadata.controller.core.CommandRejection;
 
-/// A registration that was rejected because a running node has the node id or an address.
+/// A broker registration that the controller rejected because a running node already uses the same
+/// node id or address.
 ///
 /// @param nodeId the node id of the rejected process
 /// @param timeNs when it was rejected, as given by `System.nanoTime`

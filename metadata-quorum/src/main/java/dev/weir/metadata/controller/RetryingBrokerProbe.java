@@ -3,10 +3,11 @@ package dev.weir.metadata.controller;
 
 import dev.weir.metadata.common.Endpoint;
 
-/// A probe that is not content with one connection that was taken.
+/// A [BrokerProbe] that retries for about a second until the connection is refused.
 ///
-/// A killed process closes its sockets one after the other: its listener may take a connection when
-/// the stream that broke is gone already. One such answer would cost a whole session timeout.
+/// A killed process closes its sockets one at a time, so its listener may still accept a connection
+/// after its heartbeat stream has closed. Relying on that single result would delay failover by a
+/// whole session timeout.
 public final class RetryingBrokerProbe implements BrokerProbe {
 
     private static final int MAX_ATTEMPTS = 25;
@@ -14,7 +15,7 @@ public final class RetryingBrokerProbe implements BrokerProbe {
 
     private final BrokerProbe delegate;
 
-    /// @param delegate is asked up to 25 times, every 40 ms
+    /// @param delegate called up to 25 times, with a pause of 40 ms in between
     public RetryingBrokerProbe(BrokerProbe delegate) {
         this.delegate = delegate;
     }

@@ -9,7 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Locale;
 
-/// A probe by TCP connect.
+/// A [BrokerProbe] that makes one TCP connection attempt, with a timeout of 500 ms.
 public final class TcpBrokerProbe implements BrokerProbe {
 
     private static final int TIMEOUT_MS = 500;
@@ -20,7 +20,8 @@ public final class TcpBrokerProbe implements BrokerProbe {
             socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), TIMEOUT_MS);
             return false;
         } catch (ConnectException e) {
-            // The same class covers "timed out" and "no route", which prove nothing.
+            // ConnectException is also thrown for "timed out" and "no route", which are
+            // inconclusive.
             var message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
             return message.contains("refused");
         } catch (IOException | IllegalArgumentException e) {

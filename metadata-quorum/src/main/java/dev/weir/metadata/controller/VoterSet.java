@@ -6,14 +6,15 @@ import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
 
 import java.util.concurrent.CompletionStage;
 
-/// Who votes in the quorum, and how that changes while it runs.
+/// Adds and removes voters of the metadata quorum while it is running.
 public interface VoterSet {
 
-    /// Adds or removes one voter. One change at a time; a second one is refused meanwhile.
+    /// Adds or removes one voter, without blocking. A change is rejected while another is in
+    /// progress.
     ///
-    /// A leader that is to remove itself hands leadership over instead and answers
-    /// [CommandOutcome.NotController]: the new one is asked again.
+    /// If the leader is asked to remove itself, it transfers leadership instead and returns
+    /// [CommandOutcome.NotController], so that the caller retries with the new leader.
     ///
-    /// @return completes on any thread, never exceptionally; never blocks the caller
+    /// @return a stage that completes on any thread, never exceptionally
     CompletionStage<CommandOutcome> change(VoterCommand command);
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The controller's thread: a loop around the pure [dev.weir.metadata.controller.core] that feeds
-/// it events and carries out its effects.
+/// Runs the controller on its own thread. `ControllerEventLoop` passes events to the state machine
+/// in [dev.weir.metadata.controller.core] and executes its effects; `ControllerGateway` is the
+/// interface for commands and broker heartbeats.
 ///
-/// Owns the `ActiveController` and who waits for which command. Decides nothing itself. Sees the
-/// core, images and the [dev.weir.metadata.log.MetadataLog] port; no Ratis, no files.
+/// This package owns the `ActiveController` and the pending commands, but makes no decisions
+/// itself. It depends on the core, metadata images and the [dev.weir.metadata.log.MetadataLog]
+/// interface, but not on Ratis or files.
 @NullMarked
 package dev.weir.metadata.controller;
 

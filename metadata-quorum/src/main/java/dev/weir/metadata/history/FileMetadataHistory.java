@@ -24,31 +24,33 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/// The history on disk: chapters of an image and the batches after it.
+/// Stores the history of the cluster metadata on disk as a sequence of segments, each holding a
+/// metadata image and the batches applied after it.
 ///
-/// **Invariant:** from the first chapter's image to [#latestOffset] there is no gap. Every applied
-/// batch is appended, and flushed before the Raft log that could replay it is purged; batches that
-/// are replayed after a restart are told apart by their offset. Where a batch is missing all the
-/// same (another voter's snapshot, a history directory that somebody removed), everything older is
-/// dropped.
+/// **Invariant:** there is no gap between the first segment's image and [#latestOffset]. Every
+/// applied batch is appended, and is flushed before the Raft log that could replay it is purged.
+/// Batches replayed after a restart are recognized by their offset. If batches are missing
+/// nevertheless, because a snapshot was installed from another voter or the history directory was
+/// removed, all older history is discarded.
 ///
-/// **Threading:** the apply thread writes; any thread reads.
+/// Only the apply thread may write. Reads are thread-safe.
 public final class FileMetadataHistory implements MetadataHistory, AutoCloseable {
 
-    /// Reads that lost a race with retention before giving up.
+    /// The maximum number of attempts for a read whose segment is concurrently deleted by
+    /// retention.
     private static final int MAX_READ_ATTEMPTS = 5;
 
     private final Path directory;
     private final HistoryRetention limits;
     private final LongSupplier wallClockMs;
 
-    /// Oldest first; never empty after [#open].
+    /// The segments, oldest first. Never empty after [#open].
     private final Deque<HistorySegment> segments = new ArrayDeque<>();
 
     private @Nullable HistoryDeltaFile activeFile;
     private long latestOffset;
 
-    /// The newest file whose damage cost what was before it.
+    /// Describes the newest corrupt file that caused older history to be discarded, if any.
     private @Nullable String corruption;
 
     private FileMetadataHistory(Path directory, HistoryRetention limits, LongSupplier wallClockMs) {
@@ -57,9 +59,9 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         this.wallClockMs = wallClockMs;
     }
 
-    /// Opens the history, creating it if there is none, and cuts what a crash tore.
+    /// Opens or creates the history, and truncates any incomplete write left by a crash.
     ///
-    /// @param wallClockMs wall time in milliseconds; retention only
+    /// @param wallClockMs the wall-clock time in milliseconds, for timestamps and retention
     public static FileMetadataHistory open(
             Path directory, HistoryRetention limits, LongSupplier wallClockMs) {
         var history = new FileMetadataHistory(directory, limits, wallClockMs);
@@ -93,7 +95,8 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
                         });
     }
 
-    /// The past is worth no refused start: what a damaged image leaves of it begins after that one.
+    /// Loads one segment. Corrupt history must not prevent startup, so a corrupt image discards its
+    /// segment and all older ones.
     private void loadSegment(Path file) {
         try {
             var segment = HistorySegment.ofImageFile(file);
@@ -122,13 +125,15 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         }
     }
 
-    /// Why the history begins later than it could: the damaged file, and what is wrong with it.
+    /// Returns the file name and problem of the corruption that caused history to be discarded at
+    /// startup, if any.
     public synchronized Optional<String> corruption() {
         return Optional.ofNullable(corruption);
     }
 
-    /// The state was replaced by `image`: at start, or by another voter's snapshot. Drops the past
-    /// if batches are missing between it and the image.
+    /// Continues the history from a snapshot, loaded at startup or received from another voter. If
+    /// `image` is newer than [#latestOffset], batches are missing, and the existing history is
+    /// discarded.
     public synchronized void resume(ClusterImage image) {
         if (image.offset() <= latestOffset) {
             return;
@@ -140,12 +145,13 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         startSegment(image);
     }
 
-    /// Keeps an applied batch. Not durable before [#flush].
+    /// Appends an applied batch. It is not durable until [#flush].
     ///
-    /// @param index its metadata offset; at or below [#latestOffset] it is a replay and ignored
-    /// @param term Raft term of its log entry
-    /// @param batch the bytes that were proposed
-    /// @param after the image after it
+    /// @param index the metadata offset; a batch at or below [#latestOffset] is a replay and is
+    ///   ignored
+    /// @param term the Raft term of the log entry
+    /// @param batch the encoded batch, as proposed
+    /// @param after the image after the batch
     public synchronized void append(long index, long term, byte[] batch, ClusterImage after) {
         if (index <= latestOffset) {
             return;
@@ -178,8 +184,8 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         latestOffset = image.offset();
     }
 
-    /// Drops the oldest chapters while they are too old, or all of them too large. A chapter ends
-    /// when the next begins, so that is when its age counts from.
+    /// Deletes the oldest segments while they exceed the retention time or the total size exceeds
+    /// the limit. A segment's age counts from the creation of the next segment.
     private void expire(long nowMs) {
         var bytes = segments.stream().mapToLong(HistorySegment::sizeBytes).sum();
         while (segments.size() > 1) {
@@ -204,7 +210,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
             try {
                 return new ImageLookupResult.Found(replay(view, offset));
             } catch (NoSuchFileException e) {
-                // Retention was faster; what is left answers the next attempt.
+                // Retention deleted the segment concurrently. Retry with the remaining segments.
             } catch (IOException e) {
                 throw new QuorumException.Io(view.segment().imageFile(), "read", e);
             }
@@ -267,7 +273,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
                 var segmentChanges = changes(view, beforeOffset, max - newest.size(), mapper);
                 newest.addAll(segmentChanges.reversed());
             } catch (NoSuchFileException e) {
-                break; // Retention was faster: there is nothing older any more.
+                break; // Retention deleted the segment concurrently, so no older history remains.
             } catch (IOException e) {
                 throw new QuorumException.Io(view.segment().deltasFile(), "read", e);
             }
@@ -275,7 +281,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         return newest;
     }
 
-    /// The newest first.
+    /// Returns the segments that begin before `offset`, newest first.
     private synchronized List<SegmentView> segmentsBefore(long offset) {
         var views = new ArrayList<SegmentView>();
         for (var segment : segments.reversed()) {
@@ -289,7 +295,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         return views;
     }
 
-    /// The last ones of a chapter, the oldest first.
+    /// Returns a segment's last `max` changes before `beforeOffset`, oldest first.
     private static <T> List<T> changes(
             SegmentView view,
             long beforeOffset,
@@ -329,7 +335,12 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
             case ApplyResult.Applied applied -> applied.image();
             case ApplyResult.Skipped skipped ->
                     throw new QuorumException.Corrupt(
-                            segment.deltasFile(), "batch " + index + ": " + skipped.reason());
+                            segment.deltasFile(),
+                            "the batch at offset "
+                                    + index
+                                    + " cannot be applied ("
+                                    + skipped.reason()
+                                    + ")");
         };
     }
 
@@ -353,7 +364,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
 
     private HistoryDeltaFile activeFile() {
         if (activeFile == null) {
-            throw new IllegalStateException("the history is closed");
+            throw new IllegalStateException("the metadata history is closed");
         }
         return activeFile;
     }
@@ -365,6 +376,9 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         }
     }
 
-    /// @param visibleBytes what of the chapter's batches was complete when it was looked up
+    /// A segment as it was when a reader looked it up.
+    ///
+    /// @param visibleBytes the length of the delta file's prefix that was completely written at
+    ///   that time
     private record SegmentView(HistorySegment segment, long visibleBytes) {}
 }

@@ -13,23 +13,26 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
-/// The applied batches of one chapter of the history, oldest first.
+/// An append-only file that holds the metadata batches of one segment of the metadata history,
+/// oldest first.
 ///
-/// Big-endian. After the 8 bytes `WEIRHDL1`, one record a batch:
+/// All fields are big-endian. The file begins with the 8 bytes `WEIRHDL1`, followed by one record
+/// per batch:
 ///
 /// | offset | size | field    | note                                                |
 /// |-------:|-----:|----------|-----------------------------------------------------|
 /// |      0 |    4 | `length` | bytes from `index` to the end of the record         |
 /// |      4 |    4 | `crc`    | CRC-32C of the bytes that `length` counts           |
-/// |      8 |    8 | `index`  | metadata offset of the batch; rises                 |
+/// |      8 |    8 | `index`  | metadata offset of the batch; increasing            |
 /// |     16 |    8 | `term`   | Raft term of its log entry                          |
-/// |     24 |    8 | `timeMs` | wall time of its application on this node           |
-/// |     32 |    … | batch    | the bytes that were proposed                        |
+/// |     24 |    8 | `timeMs` | wall-clock time at which this node applied it       |
+/// |     32 |    … | batch    | the encoded batch, as proposed                      |
 ///
-/// The first record that is cut short or fails its checksum ends the file: a crash tore it, and the
-/// Raft log still has what was there, because the history is flushed before that log is purged.
+/// The first record that is incomplete or fails its checksum is treated as a torn write and marks
+/// the end of the file. The Raft log still contains those batches, because the history is flushed
+/// before the log is purged.
 ///
-/// **Threading:** written by one thread; [#read] opens its own channel.
+/// Only one thread may write. [#read] opens its own channel and can run concurrently.
 final class HistoryDeltaFile implements AutoCloseable {
 
     static final byte[] MAGIC = "WEIRHDL1".getBytes(StandardCharsets.US_ASCII);
@@ -48,15 +51,16 @@ final class HistoryDeltaFile implements AutoCloseable {
         this.endBytes = endBytes;
     }
 
-    /// Told every whole record of a file, in order.
+    /// Receives each complete record of a file, in order.
     @FunctionalInterface
     interface BatchVisitor {
 
-        /// @return false to stop reading
+        /// Receives one record, and returns false to stop reading.
         boolean accept(long index, long term, long timeMs, byte[] batch);
     }
 
-    /// Opens a chapter for appending; what a crash tore off its end is cut away.
+    /// Opens or creates a file for appending. Passes its records to `existing` and truncates any
+    /// torn write at its end.
     static HistoryDeltaFile open(Path file, BatchVisitor existing) {
         FileChannel channel = null;
         try {
@@ -80,10 +84,11 @@ final class HistoryDeltaFile implements AutoCloseable {
         }
     }
 
-    /// Reads the records in the first `visibleBytes` of a file, all of which were whole once.
+    /// Reads the records in the first `visibleBytes` of a file, all of which must have been
+    /// completely written.
     ///
-    /// @throws IOException the file cannot be read, or is gone
-    /// @throws QuorumException.Corrupt a record is damaged
+    /// @throws IOException if the file cannot be read or no longer exists
+    /// @throws QuorumException.Corrupt if a record is corrupt
     static void read(Path file, long visibleBytes, BatchVisitor visitor) throws IOException {
         try (var in = FileChannel.open(file, StandardOpenOption.READ)) {
             var limit = Math.min(visibleBytes, in.size());
@@ -97,12 +102,12 @@ final class HistoryDeltaFile implements AutoCloseable {
                                 return !stopped[0];
                             });
             if (!stopped[0] && end < limit) {
-                throw new QuorumException.Corrupt(file, "record at byte " + end);
+                throw new QuorumException.Corrupt(file, "invalid record at byte " + end);
             }
         }
     }
 
-    /// Appends one record. Not durable before [#flush].
+    /// Appends one record. It is not durable until [#flush].
     void append(long index, long term, long timeMs, byte[] batch) {
         var record = ByteBuffer.allocate(FRAME_BYTES + FIXED_BYTES + batch.length);
         record.position(FRAME_BYTES);
@@ -126,7 +131,7 @@ final class HistoryDeltaFile implements AutoCloseable {
         }
     }
 
-    /// Bytes of whole records, header included.
+    /// Returns the size in bytes of the header and all complete records.
     long endBytes() {
         return endBytes;
     }
@@ -140,7 +145,8 @@ final class HistoryDeltaFile implements AutoCloseable {
         closeQuietly(channel);
     }
 
-    /// @return where the whole records end; 0 if not even the header is there
+    /// Visits the valid records below `limit`. Returns the position after the last one visited, or
+    /// 0 if the header is missing or invalid.
     private static long scan(FileChannel channel, long limit, BatchVisitor visitor)
             throws IOException {
         var header = ByteBuffer.allocate(MAGIC.length);
@@ -212,7 +218,8 @@ final class HistoryDeltaFile implements AutoCloseable {
         try {
             channel.close();
         } catch (IOException e) {
-            // What was written is either flushed or will be replayed; nothing depends on this.
+            // Safe to ignore: the written data is either flushed or will be replayed from the Raft
+            // log.
         }
     }
 }

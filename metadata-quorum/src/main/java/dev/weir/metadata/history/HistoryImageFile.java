@@ -18,11 +18,13 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/// The image that a chapter of the history begins with.
+/// Reads and writes the file that holds the initial metadata image of a segment of the metadata
+/// history.
 ///
-/// Big-endian: the 8 bytes `WEIRHIM1`, the wall time in milliseconds at which the chapter began
-/// (8), the CRC-32C of time and image (4), then the image as [ImageSnapshotCodec] writes it.
-/// Written at once, durable, never changed.
+/// The format is big-endian: the 8 bytes `WEIRHIM1`, the segment's wall-clock creation time in
+/// milliseconds (8 bytes), the CRC-32C of the time and the image (4 bytes), and the image as
+/// written by [ImageSnapshotCodec]. The file is written atomically and durably, and is never
+/// modified.
 final class HistoryImageFile {
 
     private static final byte[] MAGIC = "WEIRHIM1".getBytes(StandardCharsets.US_ASCII);
@@ -32,7 +34,7 @@ final class HistoryImageFile {
 
     private HistoryImageFile() {}
 
-    /// @return bytes written
+    /// Writes the file and returns its size in bytes.
     static long write(Path file, long timeMs, ClusterImage image) {
         var bytes = new ByteArrayOutputStream();
         try {
@@ -50,13 +52,13 @@ final class HistoryImageFile {
         return content.length;
     }
 
-    /// The wall time at which the chapter began.
+    /// Returns the segment's creation time, in milliseconds since the epoch.
     static long timeMs(Path file) {
         var header = ByteBuffer.allocate(IMAGE_OFFSET);
         try (var in = FileChannel.open(file, StandardOpenOption.READ)) {
             while (header.hasRemaining()) {
                 if (in.read(header) < 0) {
-                    throw new QuorumException.Corrupt(file, "shorter than its header");
+                    throw new QuorumException.Corrupt(file, "the file is shorter than its header");
                 }
             }
         } catch (IOException e) {
@@ -66,16 +68,18 @@ final class HistoryImageFile {
         return header.getLong(TIME_OFFSET);
     }
 
-    /// @throws IOException the file cannot be read, or is gone
+    /// Reads the image and verifies its checksum.
+    ///
+    /// @throws IOException if the file cannot be read or no longer exists
     static ClusterImage read(Path file) throws IOException {
         var content = Files.readAllBytes(file);
         if (content.length < IMAGE_OFFSET) {
-            throw new QuorumException.Corrupt(file, "shorter than its header");
+            throw new QuorumException.Corrupt(file, "the file is shorter than its header");
         }
         checkMagic(file, content);
         var header = ByteBuffer.wrap(content);
         if (header.getInt(CRC_OFFSET) != crc(header.getLong(TIME_OFFSET), content)) {
-            throw new QuorumException.Corrupt(file, "checksum");
+            throw new QuorumException.Corrupt(file, "checksum mismatch");
         }
         return ImageSnapshotCodec.read(
                 new ByteArrayInputStream(content, IMAGE_OFFSET, content.length - IMAGE_OFFSET));
@@ -83,7 +87,7 @@ final class HistoryImageFile {
 
     private static void checkMagic(Path file, byte[] content) {
         if (!Arrays.equals(content, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
-            throw new QuorumException.Corrupt(file, "not a history image");
+            throw new QuorumException.Corrupt(file, "not a metadata history image");
         }
     }
 

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.history;
 
-/// How much of the past is kept.
+/// The retention limits of the metadata history.
 ///
-/// @param retentionMs age, in milliseconds of wall time, up to which batches are kept
-/// @param retentionBytes bytes on disk; the newest chapter is kept even if it alone is larger
+/// @param retentionMs how long batches are kept, in milliseconds of wall-clock time
+/// @param retentionBytes the maximum size on disk; the newest segment is kept even if it alone is
+///   larger
 public record HistoryRetention(long retentionMs, long retentionBytes) {
 
-    /// A new chapter begins after this part of the time and of the bytes, so that dropping the
-    /// oldest one drops about that much.
+    /// Segments roll at this fraction (1/n) of the retention time or size, so that deleting the
+    /// oldest one removes only about that share of the history.
     private static final int TARGET_SEGMENT_COUNT = 8;
 
     private static final long MAX_SEGMENT_BYTES = 4L << 20;
@@ -16,7 +17,10 @@ public record HistoryRetention(long retentionMs, long retentionBytes) {
     public HistoryRetention {
         if (retentionMs <= 0 || retentionBytes <= 0) {
             throw new IllegalArgumentException(
-                    "keepMs " + retentionMs + ", keepBytes " + retentionBytes);
+                    "history retention must be positive, but retentionMs="
+                            + retentionMs
+                            + " and retentionBytes="
+                            + retentionBytes);
         }
     }
 

@@ -9,17 +9,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// One stretch of the history: an image, and the batches that followed it until the next chapter.
+/// One segment of the metadata history: a file with a metadata image and a file with the batches
+/// applied after it.
 ///
 /// @param directory the history directory
-/// @param baseOffset offset of the image it begins with; names its two files
-/// @param createdMs wall time at which it began
+/// @param baseOffset the offset of the image, after which both files are named
+/// @param createdMs the creation time, in milliseconds since the epoch
 record HistorySegment(Path directory, long baseOffset, long createdMs) {
 
     private static final String IMAGE_SUFFIX = ".image";
     private static final String DELTAS_SUFFIX = ".deltas";
 
-    /// Digits of a file name, so that names sort as offsets do.
+    /// File names are zero-padded to this length, so that they sort by offset.
     private static final int NAME_DIGITS = 20;
 
     Path imageFile() {
@@ -34,9 +35,7 @@ record HistorySegment(Path directory, long baseOffset, long createdMs) {
         return directory.resolve(name(baseOffset) + IMAGE_SUFFIX);
     }
 
-    /// The chapter whose image `file` is.
-    ///
-    /// @return null if it is no chapter's image
+    /// Returns the segment whose image file is `file`, or null if it is not an image file.
     static @Nullable HistorySegment ofImageFile(Path file) {
         var name = String.valueOf(file.getFileName());
         var parent = file.getParent();
@@ -53,7 +52,7 @@ record HistorySegment(Path directory, long baseOffset, long createdMs) {
         }
     }
 
-    /// Bytes on disk.
+    /// Returns the total size of both files.
     long sizeBytes() {
         try {
             var deltas = deltasFile();
@@ -63,8 +62,8 @@ record HistorySegment(Path directory, long baseOffset, long createdMs) {
         }
     }
 
-    /// Removes both files, the image first: without it the rest is a stray that the next open
-    /// removes.
+    /// Deletes both files. The image goes first, so that a crash leaves only a stray delta file,
+    /// which is removed on the next open.
     void delete() {
         try {
             Files.deleteIfExists(imageFile());

@@ -3,16 +3,17 @@ package dev.weir.metadata.history;
 
 import dev.weir.metadata.image.ClusterImage;
 
-/// The answer to "what was the image at offset N?".
+/// The result of looking up the metadata image at a past offset.
 public sealed interface ImageLookupResult {
 
-    /// The last image whose offset is at most N.
+    /// The newest image whose offset is at most the requested one.
     record Found(ClusterImage image) implements ImageLookupResult {}
 
-    /// N lies outside what this node keeps. An N above `latest` is here too: the answer to it could
-    /// still change; whoever wants to wait for it names a `min_metadata_offset`.
+    /// The offset is outside the history that this node retains. This includes offsets above
+    /// `latest`, because their image could still change. To wait for such an offset, a caller sets
+    /// `min_metadata_offset`.
     ///
-    /// @param earliest lowest offset that can be shown, inclusive
-    /// @param latest highest offset that can be shown, inclusive
+    /// @param earliest the lowest available offset, inclusive
+    /// @param latest the highest available offset, inclusive
     record Unavailable(long earliest, long latest) implements ImageLookupResult {}
 }

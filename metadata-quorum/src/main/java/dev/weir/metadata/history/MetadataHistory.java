@@ -7,30 +7,31 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// The past of the image.
+/// Provides read access to past versions of the cluster metadata and to the changes between them.
 ///
-/// **Threading:** any thread. [#imageAt] reads files and replays batches: milliseconds to a few
-/// hundred of them, so not on a thread that must not block.
+/// Thread-safe. [#imageAt] and [#changes] read files and replay batches, which can take a few
+/// hundred milliseconds. Do not call them on a thread that must not block.
 public interface MetadataHistory {
 
-    /// The image as it was at `offset`.
+    /// Returns the image as it was at `offset`.
     ///
-    /// @param offset metadata offset, at least 0; between two batches it means the earlier one
-    /// @throws dev.weir.metadata.MetadataException the files cannot be read
+    /// @param offset a metadata offset, at least 0; an offset between two batches selects the
+    ///   earlier one
+    /// @throws dev.weir.metadata.MetadataException if the files cannot be read
     ImageLookupResult imageAt(long offset);
 
-    /// What batches changed, the newest first.
+    /// Returns the most recent changes before an offset, newest first.
     ///
-    /// @param beforeOffset exclusive; `Long.MAX_VALUE` for the end
-    /// @param max how many at most
-    /// @param mapper what a batch is to its reader; empty: nothing worth telling
-    /// @throws dev.weir.metadata.MetadataException the files cannot be read
+    /// @param beforeOffset the upper bound, exclusive; `Long.MAX_VALUE` for the latest changes
+    /// @param max the maximum number of results
+    /// @param mapper converts a batch to a result, or returns empty to skip it
+    /// @throws dev.weir.metadata.MetadataException if the files cannot be read
     <T> List<T> changes(
             long beforeOffset, int max, Function<MetadataHistoryEntry, Optional<T>> mapper);
 
-    /// Lowest offset that can be shown, inclusive.
+    /// Returns the lowest available offset, inclusive.
     long earliestOffset();
 
-    /// Highest offset that can be shown, inclusive: that of the newest image.
+    /// Returns the highest available offset, inclusive, which is that of the newest image.
     long latestOffset();
 }

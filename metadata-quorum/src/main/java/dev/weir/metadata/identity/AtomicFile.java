@@ -11,16 +11,16 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/// Files that are either the old or the new content, whatever happens in between.
+/// Replaces files atomically: after a crash, a file has either its old or its new contents.
 public final class AtomicFile {
 
     private AtomicFile() {}
 
-    /// Replaces `file` with `content`: temporary file, fsync, rename, fsync of the directory.
+    /// Replaces `file` with `content` by writing and fsyncing a temporary file, renaming it, and
+    /// fsyncing the directory. The change is durable on return.
     ///
-    /// Durable on return.
-    ///
-    /// @throws QuorumException.Io the old content stands
+    /// @throws QuorumException.Io if a step fails; the file keeps its old contents unless only the
+    ///   final fsync failed
     public static void write(Path file, byte[] content) {
         var temporary = file.resolveSibling(file.getFileName() + ".tmp");
         try {
@@ -43,7 +43,7 @@ public final class AtomicFile {
         }
     }
 
-    /// Makes the name of `file` durable in its directory.
+    /// Fsyncs the parent directory of `file`, which makes its directory entry durable.
     public static void syncParent(Path file) {
         var parent = file.toAbsolutePath().getParent();
         if (parent != null) {
@@ -51,7 +51,7 @@ public final class AtomicFile {
         }
     }
 
-    /// Makes the names in a directory durable: creations, renames and deletions.
+    /// Fsyncs a directory, which makes creations, renames and deletions in it durable.
     public static void syncDirectory(Path directory) {
         try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);

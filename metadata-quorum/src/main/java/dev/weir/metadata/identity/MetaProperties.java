@@ -11,7 +11,8 @@ import java.nio.file.Path;
 import java.util.Properties;
 import java.util.UUID;
 
-/// The file `meta.properties`: who a directory belongs to, as `key=value` lines.
+/// Reads and writes `meta.properties`, the `key=value` file that records which cluster and node a
+/// metadata directory belongs to.
 ///
 /// | key            | value                                              |
 /// |----------------|----------------------------------------------------|
@@ -19,9 +20,9 @@ import java.util.UUID;
 /// | `cluster.id`   | UUID                                               |
 /// | `node.id`      | decimal, at least 1                                |
 /// | `directory.id` | UUID                                               |
-/// | `formatted`    | `true`; written last, so that its presence proves the rest |
+/// | `formatted`    | `true`; written last, to show that the file is complete |
 ///
-/// Unknown keys are refused: a newer version may mean something by them.
+/// Unknown keys are rejected, because they may be significant to a newer version.
 final class MetaProperties {
 
     static final String FILE_NAME = "meta.properties";
@@ -36,7 +37,7 @@ final class MetaProperties {
         return Files.exists(directory.resolve(FILE_NAME));
     }
 
-    /// Durable on return.
+    /// Writes the file. It is durable on return.
     static void write(Path directory, DirectoryIdentity identity) {
         var text =
                 "version="
@@ -51,8 +52,10 @@ final class MetaProperties {
         AtomicFile.write(directory.resolve(FILE_NAME), text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// @throws QuorumException.NotFormatted there is no such file
-    /// @throws QuorumException.Corrupt it is not what [#write] wrote
+    /// Reads the directory's identity.
+    ///
+    /// @throws QuorumException.NotFormatted if the file does not exist
+    /// @throws QuorumException.Corrupt if its contents are invalid
     static DirectoryIdentity read(Path directory) {
         var file = directory.resolve(FILE_NAME);
         if (!Files.exists(file)) {
@@ -77,7 +80,8 @@ final class MetaProperties {
     private static Properties load(Path file) {
         try {
             if (Files.size(file) > MAX_FILE_BYTES) {
-                throw new QuorumException.Corrupt(file, "larger than " + MAX_FILE_BYTES);
+                throw new QuorumException.Corrupt(
+                        file, "the file is larger than " + MAX_FILE_BYTES + " bytes");
             }
             var properties = new Properties();
             properties.load(new StringReader(Files.readString(file)));
@@ -90,7 +94,8 @@ final class MetaProperties {
     private static void expect(Path file, Properties properties, String key, String expected) {
         var actual = value(file, properties, key);
         if (!actual.equals(expected)) {
-            throw new QuorumException.Corrupt(file, key + " is not " + expected);
+            throw new QuorumException.Corrupt(
+                    file, key + " is '" + actual + "', expected '" + expected + "'");
         }
     }
 

@@ -15,22 +15,23 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/// A quorum directory that this process holds: formatted, ours, and locked until [#close].
+/// An open metadata directory, verified to belong to this node and locked against other processes
+/// until [#close].
 ///
 /// ```
-/// meta.properties   who the directory belongs to
-/// .lock             held while a process has the directory open
+/// meta.properties   cluster id, node id and directory id
+/// .lock             locked while a process has the directory open
 /// raft/<clusterId>/ the Raft log, vote and snapshots
-/// history/          applied batches and images, for time travel
-/// ballast           bytes given back when the disk is nearly full
+/// history/          past metadata batches and images
+/// ballast           reserved space, released when the disk is nearly full
 /// ```
 ///
-/// **Threading:** immutable but for the lock; any thread.
+/// Thread-safe. Immutable except for the lock.
 public final class MetadataDirectory implements AutoCloseable {
 
     private static final String LOCK_NAME = ".lock";
 
-    /// Real paths of the directories that this process holds.
+    /// The real paths of the directories that this process has locked.
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
     private final Path path;
@@ -46,14 +47,15 @@ public final class MetadataDirectory implements AutoCloseable {
         this.lock = lock;
     }
 
-    /// Makes an empty or missing directory this node's. Durable on return.
+    /// Formats an empty or missing directory. The result is durable on return.
     ///
-    /// A crash in between leaves a directory without `meta.properties`: it counts as not formatted,
-    /// and must be emptied before the next try.
+    /// A crash during formatting leaves a directory without `meta.properties`. It counts as
+    /// unformatted and must be emptied before the next attempt.
     ///
-    /// @param identity written last, when everything else is in place
-    /// @param prepare lays out what the directory must hold before its first start
-    /// @throws QuorumException.NotEmpty the directory holds anything, a formatted one included
+    /// @param identity the identity, which is written last
+    /// @param prepare creates the files that the directory needs before its first start
+    /// @throws QuorumException.NotEmpty if the directory is not empty, even if it is already
+    ///   formatted
     public static void format(
             Path path, DirectoryIdentity identity, BiConsumer<Path, DirectoryIdentity> prepare) {
         try {
@@ -72,20 +74,20 @@ public final class MetadataDirectory implements AutoCloseable {
 
     /// Reads a formatted directory's identity without locking it.
     ///
-    /// @throws QuorumException.NotFormatted it has none
-    /// @throws QuorumException.Corrupt it has one that cannot be parsed
+    /// @throws QuorumException.NotFormatted if there is no `meta.properties`
+    /// @throws QuorumException.Corrupt if the file cannot be parsed
     public static DirectoryIdentity identityOf(Path path) {
         return MetaProperties.read(path);
     }
 
-    /// Locks a formatted directory and checks that it is this node's.
+    /// Locks a formatted directory and checks that it belongs to this node.
     ///
-    /// @param nodeId the node id that the configuration gives
-    /// @param clusterId the cluster that the node is known to belong to; null to take the
-    ///   directory's word
-    /// @throws QuorumException.NotFormatted there is no `meta.properties`
-    /// @throws QuorumException.ForeignDirectory it names another node or cluster
-    /// @throws QuorumException.DirectoryLocked another holder is alive
+    /// @param nodeId the configured node id
+    /// @param clusterId the expected cluster id, or null to accept the directory's
+    /// @throws QuorumException.NotFormatted if there is no `meta.properties`
+    /// @throws QuorumException.ForeignDirectory if the directory belongs to another node or cluster
+    /// @throws QuorumException.DirectoryLocked if the directory is already open, in this or another
+    ///   process
     public static MetadataDirectory open(Path path, int nodeId, @Nullable UUID clusterId) {
         if (!MetaProperties.existsIn(path)) {
             throw new QuorumException.NotFormatted(path);
@@ -117,22 +119,22 @@ public final class MetadataDirectory implements AutoCloseable {
         return identity;
     }
 
-    /// Where Raft keeps its groups.
+    /// Returns the Ratis storage directory.
     public Path raftPath() {
         return raftPath(path);
     }
 
-    /// Where Raft keeps its groups in the quorum directory `path`.
+    /// Returns the Ratis storage directory within the metadata directory `path`.
     public static Path raftPath(Path path) {
         return path.resolve("raft");
     }
 
-    /// Where the history is kept.
+    /// Returns the directory of the metadata history.
     public Path historyPath() {
         return path.resolve("history");
     }
 
-    /// Gives the directory back. Idempotent.
+    /// Releases the lock. Idempotent.
     @Override
     public void close() {
         if (lock.isOpen()) {
@@ -141,7 +143,7 @@ public final class MetadataDirectory implements AutoCloseable {
     }
 
     private static FileChannel lock(Path path, Path realPath) {
-        // A second channel on the lock file would, when closed, drop the first one's POSIX lock.
+        // Closing a second channel on the lock file would release the first channel's POSIX lock.
         if (!HELD.add(realPath)) {
             throw new QuorumException.DirectoryLocked(path);
         }

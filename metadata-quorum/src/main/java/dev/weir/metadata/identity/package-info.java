@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Whose directory this is: `meta.properties`, the lock, and the refusals.
+/// Formats and locks a node's metadata directory, and verifies that it belongs to this node and
+/// cluster.
 ///
-/// A voter that lost its disk has forgotten its vote. What is checked here is what keeps such a
-/// voter from coming back under its old id. Owns the files `meta.properties` and `.lock` of a
-/// quorum directory. Must not see records, images or Ratis.
+/// [MetadataDirectory] is the entry point. It stores a [DirectoryIdentity] in `meta.properties` and
+/// holds the `.lock` file. A voter that loses its disk also loses its Raft vote, and these checks
+/// keep it from rejoining under its old id. The package must not depend on records, images or
+/// Ratis.
 @NullMarked
 package dev.weir.metadata.identity;
 

@@ -1,31 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-/// What one entry of the metadata log did to the image. The same on every replica.
+/// The result of applying one metadata log entry to a [ClusterImage]: either a new image, or the
+/// reason why the entry was skipped. Every node computes the same result.
 public sealed interface ApplyResult {
 
-    /// The batch counts.
+    /// The batch was applied.
     ///
-    /// @param image the image after it
-    /// @param delta what it changed
+    /// @param image the resulting image
+    /// @param delta the changes
     record Applied(ClusterImage image, ImageDelta delta) implements ApplyResult {}
 
-    /// The batch was decided on another image than the one it met: it never happened.
+    /// The batch was skipped and has no effect, because the controller based it on a different
+    /// image.
     ///
-    /// @param reason the rule that it broke
+    /// @param reason the fencing rule that it violated
     record Skipped(SkipReason reason) implements ApplyResult {}
 
-    /// The fence rules of ADR 0005, each named by what breaks it.
+    /// The violations of the fencing rules in ADR 0005.
     enum SkipReason {
-        /// `ControllerActivated` of one term in a log entry of another.
+        /// A `ControllerActivated` record has a different term than its log entry.
         ACTIVATION_OF_ANOTHER_TERM,
-        /// `ControllerActivated` whose id does not exceed the current one.
+        /// A `ControllerActivated` record has an id that is not greater than the current one.
         ACTIVATION_NOT_NEWER,
-        /// A batch of another activation than the current one.
+        /// The batch does not belong to the current activation.
         OTHER_ACTIVATION,
-        /// A batch in a log entry of another term than the current activation's.
+        /// The log entry has a different term than the current activation.
         BATCH_OF_ANOTHER_TERM,
-        /// A batch that does not follow the last applied one of its activation.
+        /// The batch's sequence number does not follow that of the last applied batch.
         SEQUENCE_GAP
     }
 }

@@ -7,31 +7,30 @@ import org.pcollections.PSortedSet;
 
 import java.util.UUID;
 
-/// One broker as the metadata knows it.
+/// A broker's registration and status in the cluster metadata.
 ///
-/// @param registration its current registration
-/// @param isFenced whether it has no live session: it leads nothing and joins no ISR
-/// @param isShuttingDown whether it announced its stop: it gets no leadership any more
-/// @param failedDirectories directories that had an I/O error or were not there, and were not
-///   restored
+/// @param isFenced whether the broker has no live session, and so cannot lead or join an ISR
+/// @param isShuttingDown whether the broker is in controlled shutdown, and so receives no new
+///   leaderships
+/// @param failedDirectories the log directories that had an I/O error or were missing, and have not
+///   been restored
 public record BrokerState(
         BrokerRegistration registration,
         boolean isFenced,
         boolean isShuttingDown,
         PSortedSet<UUID> failedDirectories) {
 
-    /// The broker's node id.
     public int nodeId() {
         return registration.nodeId();
     }
 
-    /// Whether at least one of the broker's directories has not failed, so that it can be assigned
-    /// new replicas.
+    /// Returns whether at least one log directory has not failed, so that the broker can be
+    /// assigned new replicas.
     public boolean hasUsableDirectory() {
         return !failedDirectories.containsAll(registration.directories());
     }
 
-    /// The incarnation that is registered now.
+    /// Returns the id of the currently registered process.
     public UUID incarnation() {
         return registration.incarnation();
     }

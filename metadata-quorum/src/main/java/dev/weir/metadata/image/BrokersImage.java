@@ -7,21 +7,22 @@ import org.pcollections.TreePMap;
 import java.util.Collection;
 import java.util.Optional;
 
-/// All registered brokers.
+/// The part of a [ClusterImage] that holds the registered brokers. Immutable.
 ///
 /// @param byId the brokers, sorted by node id
-/// @param lastRegistrationNumber highest number given to any registration, removed ones included
+/// @param lastRegistrationNumber the highest registration number ever assigned, including to
+///   brokers that were removed
 public record BrokersImage(PSortedMap<Integer, BrokerState> byId, long lastRegistrationNumber) {
 
-    /// No brokers.
+    /// The image without brokers.
     public static final BrokersImage EMPTY = new BrokersImage(TreePMap.empty(), 0);
 
-    /// The broker with this node id.
+    /// Returns the broker with this node id, or empty if it is not registered.
     public Optional<BrokerState> broker(int nodeId) {
         return Optional.ofNullable(byId.get(nodeId));
     }
 
-    /// All brokers, sorted by node id.
+    /// Returns all brokers, sorted by node id.
     public Collection<BrokerState> all() {
         return byId.values();
     }

@@ -14,18 +14,18 @@ import org.pcollections.TreePMap;
 import java.util.List;
 import java.util.Optional;
 
-/// The whole cluster after some entry of the metadata log. Immutable.
+/// An immutable snapshot of all cluster metadata at one offset of the metadata log, like Kafka's
+/// `MetadataImage`.
 ///
-/// Two replicas that applied the same entries hold equal images, whether they began with an empty
-/// image or with a snapshot.
+/// Two nodes that have applied the same entries hold equal images, whether they started from an
+/// empty image or from a snapshot.
 ///
-/// @param offset metadata offset: Ratis index of the last applied batch; 0 for the empty image
-/// @param activation who may change the image next
-/// @param features feature levels, sorted by name
-/// @param topics all topics
-/// @param brokers all registered brokers
-/// @param configs all dynamic configuration
-/// @param nextProducerId lowest producer id that was never given out
+/// @param offset the metadata offset, which is the Raft index of the last applied batch; 0 for the
+///   empty image
+/// @param activation identifies the controller activation whose batches are accepted
+/// @param features the feature levels, sorted by name
+/// @param configs the dynamic configuration
+/// @param nextProducerId the lowest producer id that has never been allocated
 public record ClusterImage(
         long offset,
         ControllerActivationState activation,
@@ -46,18 +46,22 @@ public record ClusterImage(
                     ConfigsImage.EMPTY,
                     0);
 
-    /// Applies one log entry, or skips it if it was not decided on this image (ADR 0005).
+    /// Applies one log entry, or skips it if the controller did not base it on this image (ADR
+    /// 0005).
     ///
-    /// Deterministic: every replica comes to the same result. A skipped entry leaves the image, its
-    /// offset included, as it is.
+    /// The result is deterministic. A skipped entry changes nothing, not even the offset.
     ///
-    /// @param batch the entry's content
-    /// @param term Raft term of the log entry
-    /// @param index Ratis index of the log entry; above [#offset]
-    /// @throws IllegalStateException if a record contradicts the image: the node must halt
+    /// @param term the Raft term of the log entry
+    /// @param index the Raft index of the log entry; must be greater than [#offset]
+    /// @throws IllegalStateException if a record contradicts the image, in which case the node must
+    ///   halt
     public ApplyResult apply(MetadataBatch batch, long term, long index) {
         if (index <= offset) {
-            throw new IllegalStateException("entry " + index + " applied after " + offset);
+            throw new IllegalStateException(
+                    "cannot apply metadata log entry "
+                            + index
+                            + ": the image is already at offset "
+                            + offset);
         }
         var skip = fence(batch, term);
         if (skip.isPresent()) {
@@ -72,8 +76,8 @@ public record ClusterImage(
         return new Applied(replay.image(index, next), replay.delta(index, batch.records()));
     }
 
-    /// The image after `records`, unfenced, at the same offset and activation: what a controller
-    /// decides against while its proposals are on their way.
+    /// Returns the image after `records`, with the same offset and activation and without fencing
+    /// checks. The controller decides against such an image while its proposals are in flight.
     ///
     /// @throws IllegalStateException if a record contradicts the image
     public ClusterImage with(List<MetadataRecord> records) {

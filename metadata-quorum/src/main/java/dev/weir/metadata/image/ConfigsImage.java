@@ -10,51 +10,49 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// All dynamic configuration values, as they were set; defaults are not in here.
+/// The part of a [ClusterImage] that holds the dynamic configuration. It contains only explicitly
+/// set values, not defaults. Immutable.
 ///
 /// @param byScope the values of each scope that has any, sorted by scope, then by key
 public record ConfigsImage(PSortedMap<ConfigScope, PSortedMap<String, String>> byScope) {
 
-    /// Nothing set.
+    /// The image without any values.
     public static final ConfigsImage EMPTY = new ConfigsImage(TreePMap.empty());
 
-    /// The values that `scope` itself has.
+    /// Returns the values that are set at exactly `scope`.
     public PSortedMap<String, String> of(ConfigScope scope) {
         var values = byScope.get(scope);
         return values == null ? TreePMap.empty() : values;
     }
 
-    /// The value that counts for a topic on a broker: topic, then broker, then cluster.
-    ///
-    /// @return empty if none of them sets `key`
+    /// Returns the value for a topic on a broker, searching the topic, broker and cluster scopes in
+    /// that order, or empty if none sets `key`.
     public Optional<String> resolve(UUID topicId, int nodeId, String key) {
         return explicitValue(new ConfigScope.Topic(topicId), key)
                 .or(() -> explicitValue(new ConfigScope.Broker(nodeId), key))
                 .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 
-    /// The value that counts for a topic wherever a broker must not differ: topic, then cluster.
-    ///
-    /// @return empty if neither sets `key`
+    /// Returns the value for a topic, searching the topic and then the cluster scope, or empty if
+    /// neither sets `key`. For keys that must not differ between brokers.
     public Optional<String> resolve(UUID topicId, String key) {
         return explicitValue(new ConfigScope.Topic(topicId), key)
                 .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 
-    /// The value that counts for a broker: broker, then cluster.
-    ///
-    /// @return empty if neither sets `key`
+    /// Returns the value for a broker, searching the broker and then the cluster scope, or empty if
+    /// neither sets `key`.
     public Optional<String> resolve(int nodeId, String key) {
         return explicitValue(new ConfigScope.Broker(nodeId), key)
                 .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 
-    /// The value that `scope` itself sets for `key`.
+    /// Returns the value that is set for `key` at exactly `scope`, if any.
     public Optional<String> explicitValue(ConfigScope scope, String key) {
         return Optional.ofNullable(of(scope).get(key));
     }
 
-    /// Returns the names of the groups that have values of their own, sorted.
+    /// Returns the sorted names of the consumer groups that have group-level values.
     public List<String> groups() {
         return byScope.tailMap(new ConfigScope.Group("")).keySet().stream()
                 .map(scope -> ((ConfigScope.Group) scope).name())

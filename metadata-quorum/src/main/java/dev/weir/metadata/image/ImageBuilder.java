@@ -37,10 +37,12 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
-/// Builds the next image from one and the records that follow it, and notes what they changed.
+/// Replays metadata records on a [ClusterImage] to build the next image, and tracks what they
+/// changed.
 ///
-/// Lives for one batch, in one thread. Whatever a record says that cannot be true of the image is a
-/// broken invariant: the decision was made on another image, or two replicas differ.
+/// A record that contradicts the image throws [IllegalStateException]: either the controller
+/// decided on a different image, or two nodes have diverged. Not thread-safe. An instance serves
+/// one batch or snapshot.
 final class ImageBuilder {
 
     private final ClusterImage before;
@@ -73,7 +75,7 @@ final class ImageBuilder {
 
     void replay(MetadataRecord record) {
         switch (record) {
-            // The fence has looked at it; the activation is not part of what is replayed.
+            // ClusterImage.apply has already checked the activation and sets it separately.
             case ControllerActivated _ -> {}
             case FeatureLevelSet set -> setFeature(set);
             case TopicCreated created -> createTopic(created);
@@ -102,7 +104,7 @@ final class ImageBuilder {
         }
     }
 
-    /// The image after everything replayed so far.
+    /// Returns the image with all records replayed so far.
     ClusterImage image(long offset, ControllerActivationState activation) {
         return new ClusterImage(
                 offset,
@@ -128,13 +130,13 @@ final class ImageBuilder {
 
     private void setFeature(FeatureLevelSet set) {
         var current = features.get(set.feature());
-        check(current == null || current < set.level(), "feature lowered", set);
+        check(current == null || current < set.level(), "the feature level does not increase", set);
         features = features.plus(set.feature(), set.level());
     }
 
     private void createTopic(TopicCreated created) {
-        check(!topics.containsKey(created.topicId()), "topic id in use", created);
-        check(!topicNames.containsKey(created.name()), "topic name in use", created);
+        check(!topics.containsKey(created.topicId()), "the topic id is already in use", created);
+        check(!topicNames.containsKey(created.name()), "the topic name is already in use", created);
         topics =
                 topics.plus(
                         created.topicId(),
@@ -159,7 +161,10 @@ final class ImageBuilder {
 
     private void createPartition(PartitionCreated created) {
         var topic = topic(created.topicId(), created);
-        check(topic.partitions().size() == created.partition(), "partition out of turn", created);
+        check(
+                topic.partitions().size() == created.partition(),
+                "the partition index is out of sequence",
+                created);
         var partitions = topic.partitions().plus(created.state());
         topics =
                 topics.plus(
@@ -173,13 +178,13 @@ final class ImageBuilder {
         var state = partition(partition, changed);
         check(
                 changed.partitionEpoch() == state.partitionEpoch() + 1,
-                "partition epoch " + state.partitionEpoch() + " before",
+                "the partition epoch does not follow " + state.partitionEpoch(),
                 changed);
-        check(changed.leaderEpoch() >= state.leaderEpoch(), "leader epoch falls", changed);
+        check(changed.leaderEpoch() >= state.leaderEpoch(), "the leader epoch decreases", changed);
         check(
                 changed.leaderEpoch() > state.leaderEpoch()
                         || changed.leader().equals(state.leader()),
-                "a new leader in an old epoch",
+                "the leader changes without a new leader epoch",
                 changed);
         putPartition(partition, state.with(changed));
     }
@@ -193,7 +198,10 @@ final class ImageBuilder {
     private void deleteRecords(RecordsDeleted change) {
         var partition = new TopicIdPartition(change.topicId(), change.partition());
         var state = partition(partition, change);
-        check(change.deleted().isBeyond(state.deleted()), "deleted before", change);
+        check(
+                change.deleted().isBeyond(state.deleted()),
+                "the records are already deleted",
+                change);
         putPartition(partition, state.withDeleted(change.deleted()));
     }
 
@@ -222,7 +230,7 @@ final class ImageBuilder {
     private void register(BrokerRegistration registration) {
         check(
                 registration.registrationNumber() > lastRegistrationNumber,
-                "registration number " + lastRegistrationNumber + " given before",
+                "the registration number is not greater than " + lastRegistrationNumber,
                 registration);
         lastRegistrationNumber = registration.registrationNumber();
         var known = brokers.get(registration.nodeId());
@@ -251,7 +259,7 @@ final class ImageBuilder {
         }
         check(
                 broker.registration().directories().contains(directoryId),
-                "directory " + directoryId + " is not of",
+                "directory " + directoryId + " does not belong to the broker",
                 broker.registration());
         var directories =
                 failed
@@ -289,7 +297,7 @@ final class ImageBuilder {
     private void allocateProducerIds(ProducerIdsAllocated allocated) {
         check(
                 allocated.firstProducerId() >= nextProducerId,
-                "producer ids below " + nextProducerId + " are given out",
+                "producer ids below " + nextProducerId + " are already allocated",
                 allocated);
         nextProducerId = allocated.nextProducerId();
     }

@@ -10,15 +10,16 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
 
-/// What one batch changed, for those who act on images. Immutable; all collections are sorted.
+/// The topics, partitions, brokers and configuration that one metadata batch changed, so that
+/// listeners need not compare whole images. Immutable; all sets and maps are sorted.
 ///
-/// @param offset metadata offset of the image that the delta leads to
-/// @param records the batch's records; replaying them on the image before gives the image after
-/// @param createdTopics topics that exist now and did not before
-/// @param deletedTopics topics that are gone, with their names
-/// @param changedPartitions partitions that are new or whose state changed, without deleted ones
-/// @param changedBrokers brokers that are new, changed or (no longer in the image) removed
-/// @param changedConfigs scopes with a changed value, without those of deleted topics
+/// @param offset the metadata offset of the resulting image
+/// @param records the batch's records, which yield the new image when replayed on the previous one
+/// @param createdTopics the ids of the new topics
+/// @param deletedTopics the names of the deleted topics, by id
+/// @param changedPartitions the new or changed partitions, excluding those of deleted topics
+/// @param changedBrokers the node ids of the new, changed or removed brokers
+/// @param changedConfigs the scopes with a changed value, excluding those of deleted topics
 /// @param featuresChanged whether a feature level changed
 public record ImageDelta(
         long offset,

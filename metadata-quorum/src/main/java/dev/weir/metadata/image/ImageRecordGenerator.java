@@ -15,11 +15,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The records that lead from the empty image to a given one, in a fixed order.
+/// Converts a [ClusterImage] to the metadata records that rebuild it from an empty image, for
+/// writing snapshots.
 ///
-/// Features, brokers (by registration number, as replaying demands), topics with their partitions,
-/// configuration. Offset, activation, next producer id and last registration number are not
-/// records: a snapshot has them in its header.
+/// The order is fixed: features, brokers (by registration number, as replay requires), topics with
+/// their partitions, and configuration. The offset, activation, next producer id and last
+/// registration number are stored in the snapshot header instead.
 final class ImageRecordGenerator {
 
     private ImageRecordGenerator() {}

@@ -19,26 +19,28 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// A whole image to bytes and back: the content of a snapshot, without file names or syncing.
+/// Serializes and deserializes a [ClusterImage] as a metadata snapshot. The caller is responsible
+/// for files and fsync.
 ///
-/// A snapshot is a run of frames, each after its length (4 bytes, big-endian): a header, records in
-/// chunks, and an end with the record count and a CRC-32C over everything before it. The same image
-/// always gives the same bytes. See `docs/formats.md`, "Metadata records".
+/// A snapshot is a sequence of frames, each preceded by its length (4 bytes, big-endian): a header,
+/// chunks of records, and an end frame with the record count and a CRC-32C of all preceding bytes.
+/// Equal images produce identical bytes. See `docs/internals/formats.md`, "Metadata records".
 public final class ImageSnapshotCodec {
 
     private static final int VERSION = 1;
 
-    /// A chunk is closed once it holds this much; one record may go beyond it.
+    /// The size at which a chunk is closed. Its last record may exceed it.
     private static final int CHUNK_BYTES = 64 * 1024;
 
-    /// No frame that we write comes near; more is refused before it is allocated.
+    /// Far above the size of any valid frame. Larger frames are rejected before memory is
+    /// allocated.
     private static final int MAX_FRAME_BYTES = 1024 * 1024;
 
     private ImageSnapshotCodec() {}
 
-    /// Writes `image`, its offset and activation included. Neither flushes nor closes `out`.
+    /// Writes `image`, including its offset and activation. Does not flush or close `out`.
     ///
-    /// @throws IOException if `out` fails
+    /// @throws IOException if writing fails
     public static void write(ClusterImage image, OutputStream out) throws IOException {
         var writer = new FrameWriter(out);
         writer.writeFrame(SnapshotFrame.newBuilder().setHeader(header(image)).build());
@@ -63,20 +65,21 @@ public final class ImageSnapshotCodec {
         writer.writeFrame(SnapshotFrame.newBuilder().setEnd(end).build());
     }
 
-    /// Reads what [#write] wrote, up to and including its end frame. Does not close `in`.
+    /// Reads a snapshot, up to and including its end frame. Does not close `in`.
     ///
-    /// @throws IOException if `in` fails
+    /// @throws IOException if reading fails
     /// @throws dev.weir.metadata.UnknownRecordException if a record's type or version is unknown
-    /// @throws MalformedMetadataException if the bytes are no whole snapshot
+    /// @throws MalformedMetadataException if the snapshot is incomplete or corrupt
     public static ClusterImage read(InputStream in) throws IOException {
         var reader = new FrameReader(in);
         var first = reader.next();
         if (!first.hasHeader()) {
-            throw new MalformedMetadataException("a snapshot that does not begin with a header");
+            throw new MalformedMetadataException("the snapshot does not begin with a header");
         }
         var header = first.getHeader();
         if (header.getVersion() != VERSION) {
-            throw new MalformedMetadataException("snapshot version " + header.getVersion());
+            throw new MalformedMetadataException(
+                    "unsupported snapshot version " + header.getVersion());
         }
         var replay = new ImageBuilder(ClusterImage.EMPTY);
         var recordCount = 0L;
@@ -94,7 +97,7 @@ public final class ImageSnapshotCodec {
                 }
                 case HEADER, FRAME_NOT_SET ->
                         throw new MalformedMetadataException(
-                                "a snapshot frame " + frame.getFrameCase() + " out of place");
+                                "unexpected snapshot frame of type " + frame.getFrameCase());
             }
         }
     }
@@ -116,14 +119,14 @@ public final class ImageSnapshotCodec {
         try {
             replay.replay(record);
         } catch (IllegalStateException e) {
-            throw new MalformedMetadataException("a snapshot contradicts itself", e);
+            throw new MalformedMetadataException("the snapshot contains inconsistent records", e);
         }
     }
 
     private static void check(SnapshotEnd end, long recordCount, int crc) {
         if (end.getRecordCount() != recordCount || end.getCrc() != crc) {
             throw new MalformedMetadataException(
-                    "a snapshot of %d records with CRC %08x says %d and %08x"
+                    "the snapshot has %d records and CRC %08x, but its end frame specifies %d records and CRC %08x"
                             .formatted(recordCount, crc, end.getRecordCount(), end.getCrc()));
         }
     }
@@ -135,7 +138,8 @@ public final class ImageSnapshotCodec {
         var image = replay.image(header.getOffset(), activation);
         if (header.getLastRegistrationNumber() < image.brokers().lastRegistrationNumber()) {
             throw new MalformedMetadataException(
-                    "a snapshot's last registration number is below one that it holds");
+                    "the last registration number in the snapshot header is lower than that of a"
+                            + " broker in the snapshot");
         }
         return new ClusterImage(
                 image.offset(),
@@ -147,7 +151,7 @@ public final class ImageSnapshotCodec {
                 header.getNextProducerId());
     }
 
-    /// Frames out, with the CRC of all bytes so far.
+    /// Writes frames and maintains the CRC of all bytes written.
     private static final class FrameWriter {
 
         private final OutputStream out;
@@ -171,7 +175,7 @@ public final class ImageSnapshotCodec {
         }
     }
 
-    /// Frames in, with the CRC of all bytes so far.
+    /// Reads frames and maintains the CRC of all bytes read.
     private static final class FrameReader {
 
         private final InputStream in;
@@ -186,7 +190,7 @@ public final class ImageSnapshotCodec {
             var frameBytes = ByteBuffer.wrap(length).getInt();
             if (frameBytes <= 0 || frameBytes > MAX_FRAME_BYTES) {
                 throw new MalformedMetadataException(
-                        "a snapshot frame of " + frameBytes + " bytes");
+                        "invalid snapshot frame size of " + frameBytes + " bytes");
             }
             var bytes = readExactly(frameBytes);
             crc.update(length);
@@ -194,7 +198,7 @@ public final class ImageSnapshotCodec {
             try {
                 return SnapshotFrame.parseFrom(bytes);
             } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-                throw new MalformedMetadataException("a snapshot frame is torn", e);
+                throw new MalformedMetadataException("a snapshot frame cannot be parsed", e);
             }
         }
 
@@ -206,7 +210,10 @@ public final class ImageSnapshotCodec {
             var bytes = in.readNBytes(count);
             if (bytes.length < count) {
                 throw new MalformedMetadataException(
-                        "a snapshot ends after " + bytes.length + " of " + count + " bytes",
+                        "the snapshot is truncated: expected "
+                                + count
+                                + " more bytes, found "
+                                + bytes.length,
                         new EOFException());
             }
             return bytes;

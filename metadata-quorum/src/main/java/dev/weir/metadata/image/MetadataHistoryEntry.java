@@ -3,11 +3,9 @@ package dev.weir.metadata.image;
 
 import dev.weir.metadata.record.MetadataBatch;
 
-/// One batch that was applied. Immutable.
+/// An applied metadata batch, together with the cluster metadata before and after it. Immutable.
 ///
-/// @param offset of the image after it
-/// @param timeMs wall time at which this node applied it
-/// @param before the image that it changed
-/// @param after the image that it led to
+/// @param offset the metadata offset of `after`
+/// @param timeMs when this node applied the batch, in milliseconds since the epoch
 public record MetadataHistoryEntry(
         long offset, long timeMs, MetadataBatch batch, ClusterImage before, ClusterImage after) {}

@@ -7,9 +7,8 @@ import org.pcollections.PVector;
 
 import java.util.UUID;
 
-/// One topic.
+/// A topic's id, name and partition states in the cluster metadata. Immutable.
 ///
-/// @param topicId random, never used again
-/// @param name the name it is found by
-/// @param partitions the partitions' states; the index is the partition
+/// @param topicId a random id that is never reused
+/// @param partitions the partition states, indexed by partition number
 public record TopicImage(UUID topicId, String name, PVector<PartitionState> partitions) {}

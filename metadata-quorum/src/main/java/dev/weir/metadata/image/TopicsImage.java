@@ -11,28 +11,28 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.UUID;
 
-/// All topics, by id and by name.
+/// The part of a [ClusterImage] that holds all topics, indexed by id and by name. Immutable.
 ///
 /// @param byId the topics, sorted by id
-/// @param idByName the ids, sorted by name
-/// @param partitionCount partitions of all topics together
+/// @param idByName the topic ids, sorted by name
+/// @param partitionCount the total number of partitions in all topics
 public record TopicsImage(
         PSortedMap<UUID, TopicImage> byId, PSortedMap<String, UUID> idByName, int partitionCount) {
 
-    /// No topics.
+    /// The image without topics.
     public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty(), 0);
 
-    /// The topic with this id.
+    /// Returns the topic with this id, if it exists.
     public Optional<TopicImage> topic(UUID topicId) {
         return Optional.ofNullable(byId.get(topicId));
     }
 
-    /// The topic with this name.
+    /// Returns the topic with this name, if it exists.
     public Optional<TopicImage> topic(String name) {
         return Optional.ofNullable(idByName.get(name)).flatMap(this::topic);
     }
 
-    /// The state of one partition.
+    /// Returns the state of a partition, or empty if the topic or partition does not exist.
     public Optional<PartitionState> partition(TopicIdPartition partition) {
         return topic(partition.topicId())
                 .filter(topic -> partition.partition() >= 0)
@@ -40,7 +40,7 @@ public record TopicsImage(
                 .map(topic -> topic.partitions().get(partition.partition()));
     }
 
-    /// All topics, sorted by id.
+    /// Returns all topics, sorted by id.
     public Collection<TopicImage> all() {
         return byId.values();
     }

@@ -4,26 +4,25 @@ package dev.weir.metadata.log;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 
-/// A replicated log of opaque batches.
+/// The Raft-replicated log to which the controller appends metadata batches, as opaque bytes.
 ///
-/// **Order:** batches proposed by one thread in one leadership are appended in that order.
-/// Proposals of several threads have no order, so one thread, the controller's, proposes.
+/// Batches that one thread proposes during one leadership are appended in that order. Proposals
+/// from different threads are unordered, so only the controller thread proposes.
 public interface MetadataLog {
 
-    /// Largest batch taken, in bytes. The replication limit is 1 MiB; half of it leaves room for
-    /// framing and keeps one batch from filling a follower's window.
+    /// The maximum size of a batch, in bytes. It is half of the 1 MiB replication limit, which
+    /// leaves space for framing and keeps one batch from filling a follower's window.
     int MAX_BATCH_BYTES = 512 * 1024;
 
-    /// Proposes one batch.
+    /// Proposes one batch. May block until the batch is in the leader's memory, but never waits for
+    /// the disk.
     ///
-    /// May block the caller until the batch is in the leader's memory, never until it is on disk.
-    ///
-    /// @param batch at most [#MAX_BATCH_BYTES]; not changed by anyone afterwards
-    /// @return completes, on any thread, when the outcome is known; never exceptionally. The stage
-    ///   completes after [MetadataLogListener#apply] of that entry returned on this node
+    /// @param batch at most [#MAX_BATCH_BYTES] bytes; must not be modified afterwards
+    /// @return the outcome, completed on an unspecified thread and never exceptionally. For a
+    ///   committed batch, it completes after [MetadataLogListener#apply] has returned on this node.
     CompletionStage<ProposalOutcome> propose(byte[] batch);
 
-    /// @return the node id of the leader that this node believes in; empty while there is none. A
-    ///   hint: it may be out of date
+    /// Returns the node id of the last known leader, or empty if there is none. The value may be
+    /// out of date.
     OptionalInt leaderHint();
 }

@@ -5,45 +5,50 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/// The state behind a [MetadataLog].
+/// The state machine that a [MetadataLog] drives. It applies committed batches, writes and loads
+/// snapshots, and is notified of leadership changes.
 ///
-/// **Threading:** [#apply], [#writeSnapshot], [#readSnapshot] and [#onLeaderReady] are called by
-/// one thread, in log order. [#onLeadershipLost] comes from any thread, possibly under the log's
-/// locks: it only enqueues.
+/// One thread calls [#apply], [#writeSnapshot], [#readSnapshot] and [#onLeaderReady], in log order.
+/// [#onLeadershipLost] can be called on any thread, possibly under the log's locks, so it must only
+/// enqueue an event.
 public interface MetadataLogListener {
 
     /// Whether an entry changed the state.
     enum ApplyStatus {
         APPLIED,
-        /// The fence refused it. Deterministic: every voter refuses the same entries.
+        /// The entry failed the fencing checks. Every voter skips the same entries.
         SKIPPED
     }
 
-    /// One committed entry. Called once per index and life of this node, in index order, also for
-    /// entries replayed after a restart.
+    /// Applies one committed entry. Called in index order and once per index in each run of the
+    /// process, including for entries replayed after a restart.
     ///
-    /// A throw is a broken invariant: the node halts, it does not go on with a diverging state.
+    /// An exception indicates a broken invariant and halts the node, so that its state cannot
+    /// diverge.
     ///
-    /// @param index log index; rises, with holes where the log keeps entries of its own
-    /// @param term term of the leader that appended the entry
+    /// @param index the log index; increasing, with gaps for Raft's internal entries
+    /// @param term the term of the leader that appended the entry
     /// @param batch the bytes that were proposed
     ApplyStatus apply(long index, long term, byte[] batch);
 
-    /// Writes the whole state, as of the last applied entry.
+    /// Writes the complete state as of the last applied entry.
     ///
-    /// @param out not closed by the callee; made durable by the caller before the log is purged
-    /// @throws IOException nothing was snapshotted; the log is kept and the node goes on
+    /// @param out must not be closed; the caller makes it durable before the log is purged
+    /// @throws IOException if the snapshot cannot be written; the log is kept and the node
+    ///   continues
     void writeSnapshot(OutputStream out) throws IOException;
 
-    /// Replaces the whole state: at start, or when a leader sent its snapshot.
+    /// Replaces the complete state with a snapshot, at startup or when the leader has sent one.
     ///
-    /// @param in what [#writeSnapshot] wrote on this or another voter, checksum already verified
-    /// @throws IOException the node cannot start or go on
+    /// @param in the output of [#writeSnapshot] on this or another voter, with its checksum already
+    ///   verified
+    /// @throws IOException if the snapshot cannot be loaded; the node cannot start or continue
     void readSnapshot(InputStream in) throws IOException;
 
-    /// This node leads `term` and every entry of earlier terms has been applied.
+    /// Called when this node is the leader in `term` and has applied all entries of earlier terms.
     void onLeaderReady(long term);
 
-    /// This node does not lead any longer. May come without [#onLeaderReady] before it.
+    /// Called when this node is no longer the leader, possibly without a preceding
+    /// [#onLeaderReady].
     void onLeadershipLost();
 }

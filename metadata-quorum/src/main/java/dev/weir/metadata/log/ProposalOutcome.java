@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.log;
 
-/// What became of one proposed batch.
+/// The outcome of proposing a batch to the [MetadataLog]: applied, skipped or unknown.
 public sealed interface ProposalOutcome {
 
-    /// Committed and applied: the only outcome that proves anything.
+    /// The batch was committed and applied. Only this outcome proves that it took effect.
     ///
-    /// @param index log index of the batch, which is its metadata offset
+    /// @param index the log index of the batch, which is its metadata offset
     record Applied(long index) implements ProposalOutcome {}
 
-    /// Committed, but skipped by the fence at apply, on every voter alike: it changed nothing.
+    /// The batch was committed, but failed the fencing checks on every voter and changed nothing.
     ///
-    /// @param index log index of the skipped batch
+    /// @param index the log index of the batch
     record Skipped(long index) implements ProposalOutcome {}
 
-    /// Nobody knows. The batch may never be committed, or may be committed later by another leader:
-    /// Ratis answers "not leader" also for entries that survive.
+    /// The batch may never be committed, or a later leader may commit it. Ratis responds with "not
+    /// leader" even for entries that survive.
     ///
-    /// @param reason for logs; not parsed by anyone
+    /// @param reason a description for logging; never parsed
     record Unknown(String reason) implements ProposalOutcome {}
 }

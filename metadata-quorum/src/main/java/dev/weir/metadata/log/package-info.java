@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The port between the controller and whatever replicates its batches.
+/// The interface between the controller and the replicated log that stores its metadata batches.
 ///
-/// Opaque bytes go in, are committed by a majority, and come out in one order on every voter.
-/// Nothing here knows records, and nothing here knows Ratis: `dev.weir.metadata.quorum` implements
-/// the port, tests and the simulator may implement it in memory. Owns no state.
+/// The controller proposes opaque bytes to a [MetadataLog]. Once a majority has committed them,
+/// every voter's [MetadataLogListener] receives them in the same order. `dev.weir.metadata.quorum`
+/// implements the log with Ratis, and tests and the simulator can implement it in memory. The
+/// package has no state and does not depend on metadata records or Ratis.
 @NullMarked
 package dev.weir.metadata.log;
 

@@ -48,8 +48,8 @@ final class AdaptiveElectionTimeouts implements DivisionProperties {
                         configured.minRpcTimeoutMs(), division.getInfo().getCurrentTerm());
     }
 
-    /// Installs the timeouts in a started server. If a new version of Ratis has other fields, its
-    /// own behaviour stays in effect and `RatisMetadataLogTest` fails.
+    /// Installs the timeouts in a started server. If a new version of Ratis renames the fields, its
+    /// default behaviour stays in effect and `RatisMetadataLogTest` fails.
     static AdaptiveElectionTimeouts install(RaftServer.Division division) {
         var timeouts = new AdaptiveElectionTimeouts(division);
         var server = division.getRaftServer();
@@ -105,7 +105,7 @@ final class AdaptiveElectionTimeouts implements DivisionProperties {
         long extensionMs = pauses.timeoutExtensionMs();
         if (info.isLeader()) {
             // The leader could not receive responses while it was paused. A follower needs no such
-            // term, because Ratis restarts an election timer that fires late.
+            // extension, because Ratis restarts an election timer that fires late.
             extensionMs +=
                     Math.min(MAX_PAUSE_MS, pauses.recentPausesMs(configured.maxRpcTimeoutMs()));
         }

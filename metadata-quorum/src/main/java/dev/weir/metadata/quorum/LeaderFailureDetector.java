@@ -12,13 +12,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// Starts an election without waiting for the election timer when the leader's process has exited:
-/// its connection broke and its port refuses new ones. This lets the timer be long enough for a
-/// busy machine. A leader that hangs or is partitioned is left to the timer.
+/// Starts a Raft election immediately when the quorum leader's process has exited, instead of
+/// waiting for the election timeout. An exit is detected by a broken connection and a port that
+/// refuses new ones. This allows an election timeout that is long enough for a busy machine. A
+/// leader that hangs or is partitioned is still detected only by the timeout.
 ///
-/// The remaining voters become candidates one after another, in the order of their names, so that
-/// they do not split the vote. An election can still fail, for example if the candidate lacks the
-/// leader's last entry, so they repeat this until there is a leader or one election timeout has
+/// The remaining voters become candidates one after another, in the order of their peer ids, so
+/// that they do not split the vote. An election can still fail, for example if the candidate lacks
+/// the leader's last entry, so they repeat this until there is a leader or one election timeout has
 /// passed. Raft's safety does not depend on when an election starts.
 ///
 /// Thread-safe. [#onLinkBroken] does not block.
@@ -26,8 +27,8 @@ final class LeaderFailureDetector {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFailureDetector.class);
 
-    /// The time between two candidates. On a busy machine a voter has noticed the broken connection
-    /// 0.4 s late.
+    /// The delay between two candidates. On a busy machine, a voter was measured to notice the
+    /// broken connection 0.4 s late.
     private static final long CANDIDATE_INTERVAL_MS = 750;
 
     private final RatisMetadataLog log;
@@ -36,7 +37,7 @@ final class LeaderFailureDetector {
     /// The leaders that are being probed or replaced.
     private final Set<RaftPeerId> suspected = ConcurrentHashMap.newKeySet();
 
-    /// @param probe may block until its result is certain
+    /// Creates a detector whose `probe` may block until its result is certain.
     LeaderFailureDetector(RatisMetadataLog log, BrokerProbe probe) {
         this.log = log;
         this.probe = probe;
@@ -63,7 +64,11 @@ final class LeaderFailureDetector {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            LOG.info("Leaving the failure of leader {} to the election timer", leader, e);
+            LOG.info(
+                    "Failed to check or replace quorum leader {}; waiting for the election timeout"
+                            + " instead",
+                    leader,
+                    e);
         } finally {
             suspected.remove(leader);
         }
@@ -86,7 +91,8 @@ final class LeaderFailureDetector {
         }
     }
 
-    /// A candidate must flush its new term before it can request votes.
+    /// Returns the delay between candidates, extended on a slow machine because a candidate must
+    /// flush its new term before it requests votes.
     private long candidateIntervalMs() {
         return CANDIDATE_INTERVAL_MS + log.timeouts().electionExtensionMs() / 2;
     }
@@ -98,7 +104,7 @@ final class LeaderFailureDetector {
         if (log.term() == term && log.isFollowing(leader)) {
             if (log.startElection(leader)) {
                 LOG.info(
-                        "the process of leader {} is gone: this voter stands for election", leader);
+                        "The process of quorum leader {} has exited; starting an election", leader);
             }
             return true;
         }

@@ -3,38 +3,36 @@ package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.timing.core.WindowedMax;
 
-/// Finds a leader that takes entries and does not get done with them, whenever that is. Nobody
-/// would decide anything for as long as it lasts; a leader that steps down makes way for one that
-/// can.
+/// Detects that this node, as quorum leader, has stopped making progress on its log entries and
+/// should step down. The controller cannot commit any change during such a stall.
 ///
-/// Two things have been seen to cause it:
-/// - The leader's disk hangs: writes neither end nor fail. A majority may have the entry, but the
-///   leader is not done with it, or cannot apply it.
-/// - A follower wrote a new leader's first entry, and its answer was lost with the connection. The
-///   library then sends what comes after that entry only: heartbeats, whose answers say nothing of
-///   the log. Another entry would heal it, but a leader takes none before its first one is
-///   committed.
+/// Two causes have been observed:
+/// - The leader's disk hangs, so writes neither complete nor fail. A majority may have the entry,
+///   but the leader cannot flush or apply it.
+/// - A follower wrote a new leader's first entry, but its response was lost with the connection.
+///   Ratis then sends only heartbeats, whose responses do not report the log position. Another
+///   entry would resolve this, but a leader accepts none until its first is committed.
 ///
-/// Where nothing is to be decided, a disk that hangs is not noticed by an entry. So the node's
-/// other work counts too: who cannot get done with its own flushes is no controller for the others.
+/// An idle quorum writes no entries that would reveal a hung disk, so delays in the node's other
+/// work, such as partition flushes, also count as a stall.
 ///
-/// Delays are compared with those of the other nodes, because an election does not help where all
-/// are slow (ADR 0028).
+/// Delays are compared with those of the other nodes, because an election does not help if all are
+/// slow (ADR 0028).
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class LeaderStallDetector {
 
-    /// Far above what writing an entry takes.
+    /// The initial stall timeout, far above the normal time to write an entry.
     static final long MIN_TIMEOUT_MS = 2_000;
 
-    /// The patience doubles with each time that this node gave its leadership up, so that disks
-    /// that are slow everywhere get their time.
+    /// The maximum stall timeout. The timeout doubles each time this node steps down, so that a
+    /// cluster in which all disks are slow can make progress.
     static final long MAX_TIMEOUT_MS = 16_000;
 
-    /// A leadership without a stall for so long makes the patience what it was.
+    /// The timeout is reset after this node has led for this long without a stall.
     static final long TIMEOUT_RESET_MS = 60_000;
 
-    /// Before that a leadership is not given up for the node's other work.
+    /// Delays in the node's other work are ignored for this long after it becomes the leader.
     static final long GRACE_PERIOD_MS = 10_000;
 
     /// A leader is stalled only if it takes this many times as long as the fastest voter.
@@ -47,7 +45,7 @@ final class LeaderStallDetector {
     private long waitingSinceMs = NEVER;
     private long doneIndexAtWaitStart;
 
-    /// Whether some voter has flushed the entry after `doneThen`.
+    /// Whether any voter has flushed the entry after `doneIndexAtWaitStart`.
     private boolean isFlushed;
 
     /// How long the fastest voter took for recent entries.
@@ -55,12 +53,12 @@ final class LeaderStallDetector {
 
     /// The state of the leader at one moment. Indices are inclusive.
     ///
-    /// @param doneIndex up to which this node has entries on its disk and applied
-    /// @param flushedIndex up to which at least one voter has entries on its disk
-    /// @param lastIndex the end of the log on this node
+    /// @param doneIndex the last index that this node has both flushed and applied
+    /// @param flushedIndex the last index that at least one voter has flushed
+    /// @param lastIndex the last index in this node's log
     /// @param workAgeMs how long this node's oldest other work has been waiting. It counts only
-    ///   after [#GRACE_PERIOD_MS], when the other nodes have reported theirs
-    /// @param toleratedMs the delay that is normal in the cluster at present
+    ///   after [#GRACE_PERIOD_MS], when the other nodes have reported theirs.
+    /// @param toleratedMs the delay that is currently normal in the cluster
     record Sample(
             long doneIndex, long flushedIndex, long lastIndex, long workAgeMs, long toleratedMs) {}
 
@@ -72,7 +70,7 @@ final class LeaderStallDetector {
 
     /// Returns whether this node, which is the leader, should step down.
     ///
-    /// @param nowMs monotonic, and without the pauses of this process
+    /// @param nowMs monotonic time that excludes pauses of this process
     boolean isStalled(Sample sample, long nowMs) {
         if (leaderSinceMs == NEVER) {
             leaderSinceMs = nowMs;
@@ -103,7 +101,7 @@ final class LeaderStallDetector {
         return nowMs - waitingSinceMs >= Math.max(limitMs, entryLimitMs) && declareStalled();
     }
 
-    /// Whether this node led when it was last asked.
+    /// Returns whether this node was the leader at the last check.
     boolean isWatching() {
         return leaderSinceMs != NEVER;
     }

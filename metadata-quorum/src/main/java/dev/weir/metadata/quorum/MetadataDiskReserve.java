@@ -15,13 +15,13 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
-/// Keeps the quorum directory's disk from being full while this node can still vote.
+/// Reserves space on the metadata disk, so that the node can halt safely before the disk is full.
 ///
-/// On a full disk the library leaves the file with term and vote empty (ADR 0005), and the voter is
-/// lost. So some bytes are held in a file, `ballast`, and given back when the free space falls
-/// below a watermark: what is being written at that moment still fits, and the node halts.
+/// On a full disk, Ratis leaves the file that holds the term and vote empty (ADR 0005), which
+/// destroys the voter. The reserve is a file named `ballast` that is deleted when free space falls
+/// below a watermark. Writes in progress can then complete, and the node halts.
 ///
-/// **Threading:** [#isExhausted] by one thread.
+/// Only one thread may call [#isExhausted].
 final class MetadataDiskReserve {
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -36,10 +36,10 @@ final class MetadataDiskReserve {
         this.usableBytes = usableBytes;
     }
 
-    /// Takes the reserve, as many bytes as the watermark.
+    /// Creates the reserve, whose size equals the watermark.
     ///
-    /// @param minFreeBytes the watermark; 0 switches the reserve off
-    /// @throws QuorumException.Io there is not room for reserve and watermark
+    /// @param minFreeBytes the watermark; 0 disables the reserve
+    /// @throws QuorumException.Io if the free space cannot cover both the reserve and the watermark
     static MetadataDiskReserve reserve(
             Path directory, long minFreeBytes, LongSupplier usableBytes) {
         var reserve =
@@ -55,9 +55,9 @@ final class MetadataDiskReserve {
         return reserve;
     }
 
-    /// What the directory's disk has left for this process.
+    /// Returns a supplier of the free bytes that this process can use on the directory's disk.
     static LongSupplier usableBytesOf(Path directory) {
-        // Found once: to find it, all that is mounted is read.
+        // Cached, because looking up a file store reads the whole mount table.
         var disk = new AtomicReference<@Nullable FileStore>();
         return () -> {
             try {
@@ -68,12 +68,13 @@ final class MetadataDiskReserve {
                 }
                 return known.getUsableSpace();
             } catch (IOException e) {
-                throw new QuorumException.Io(directory, "ask for the free space of", e);
+                throw new QuorumException.Io(directory, "determine the free space of", e);
             }
         };
     }
 
-    /// Whether the disk is nearly full. If so the ballast is given back, and the node must halt.
+    /// Returns whether free space is below the watermark. If so, deletes the reserve, and the node
+    /// must halt.
     boolean isExhausted() {
         if (minFreeBytes == 0 || usableBytes.getAsLong() >= minFreeBytes) {
             return false;
@@ -81,7 +82,7 @@ final class MetadataDiskReserve {
         try {
             Files.deleteIfExists(ballast);
         } catch (IOException e) {
-            throw new QuorumException.Io(ballast, "give back", e);
+            throw new QuorumException.Io(ballast, "delete", e);
         }
         return true;
     }
@@ -99,7 +100,7 @@ final class MetadataDiskReserve {
         if (missing <= 0) {
             return;
         }
-        // Written, not only sized: a sparse file would reserve nothing.
+        // Write real zeros, because a sparse file would reserve no space.
         try (var out =
                 FileChannel.open(
                         ballast,

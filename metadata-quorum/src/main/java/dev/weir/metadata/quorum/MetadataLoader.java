@@ -13,12 +13,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/// What committed batches become: the next image, a line of history, news for the controller.
+/// Applies committed metadata log entries to the cluster image and passes the results to the
+/// history, the image subscribers and the controller.
 ///
-/// **Order** of one entry: history, then image, then controller. So a caller whose command is
-/// answered finds its effect in the image, and an image that was shown can be asked for again.
+/// Each entry goes to the history first, then to the published image, then to the controller. A
+/// command's effect is therefore visible in the image when its response is sent, and every
+/// published image can be found in the history.
 ///
-/// **Threading:** the log's apply thread, except [#onLeadershipLost].
+/// Runs on the log's apply thread, except for [#onLeadershipLost].
 final class MetadataLoader implements MetadataLogListener {
 
     private final FileMetadataHistory history;
@@ -49,7 +51,8 @@ final class MetadataLoader implements MetadataLogListener {
         return status;
     }
 
-    /// The history first: once the snapshot is durable, the log that could replay it is purged.
+    /// Flushes the history first, because the log that could replay it is purged once the snapshot
+    /// is durable.
     @Override
     public void writeSnapshot(OutputStream out) throws IOException {
         history.flush();

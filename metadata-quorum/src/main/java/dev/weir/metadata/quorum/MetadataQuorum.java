@@ -38,9 +38,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
-/// One node's part in the metadata quorum: the log, the image, the controller, the history.
+/// Runs this node's member of the metadata quorum, and provides access to the current cluster
+/// metadata, the controller and the metadata history.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class MetadataQuorum implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataQuorum.class);
@@ -76,8 +77,8 @@ public final class MetadataQuorum implements AutoCloseable {
                 .ifPresent(
                         corruption ->
                                 LOG.warn(
-                                        "the history of the metadata begins after a damaged file:"
-                                                + " {}",
+                                        "Discarded older metadata history because of a corrupt"
+                                                + " file: {}",
                                         corruption));
         controller =
                 new ControllerEventLoop(
@@ -86,7 +87,8 @@ public final class MetadataQuorum implements AutoCloseable {
                         new RetryingBrokerProbe(new TcpBrokerProbe()),
                         halt,
                         config.nodeId());
-        // Before the start, which may apply more than its log held when we look.
+        // Read before the log starts, because entries applied afterwards could exceed the log end
+        // that is checked below.
         var appliedOffset = history.latestOffset();
         MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
         try {
@@ -117,7 +119,8 @@ public final class MetadataQuorum implements AutoCloseable {
         watchForDuplicate(config);
     }
 
-    /// Finds out whether the voter that `quorum.voters` lists under this node id is still running.
+    /// Checks in the background whether a different voter that `quorum.voters` lists under this
+    /// node id is still running.
     private void watchForDuplicate(QuorumConfig config) {
         config.voters().stream()
                 .filter(voter -> voter.nodeId() == config.nodeId())
@@ -138,18 +141,18 @@ public final class MetadataQuorum implements AutoCloseable {
                                                 log::isVoter));
     }
 
-    /// What was applied here was in this node's log. A log that lost it has lost its votes as well.
-    /// Among several voters an entry may be committed, and applied, before it is durable here, so
-    /// that a power loss may take it; an empty log is not explained by that.
+    /// Fails if the Raft log has lost entries that this node applied, because the node has then
+    /// lost its votes too. With several voters, an entry can be committed and applied before it is
+    /// durable locally, so a power loss can explain a short log, but not an empty one.
     private void requireCompleteLog(long appliedOffset, boolean isSoleVoter) {
         var lastIndex = log.lastIndex();
         var isLost = isSoleVoter ? lastIndex < appliedOffset : lastIndex < 0;
         if (!isLost && lastIndex < appliedOffset) {
             LOG.warn(
-                    "the metadata log in {} ends at {}, and {} was applied here: what is missing"
-                            + " comes from the leader. After a power loss that is usual; otherwise"
-                            + " look at the disk, and do not stop another voter before this one has"
-                            + " caught up",
+                    "The metadata log in {} ends at index {}, but this node had applied index {};"
+                        + " the missing entries will be fetched from the leader. This is expected"
+                        + " after a power loss; otherwise check the disk. Do not stop another voter"
+                        + " until this one has caught up",
                     directory.path(),
                     lastIndex,
                     appliedOffset);
@@ -159,18 +162,17 @@ public final class MetadataQuorum implements AutoCloseable {
                     directory.path(),
                     "the Raft log ends at "
                             + lastIndex
-                            + ", but "
-                            + appliedOffset
-                            + " was applied here");
+                            + ", but this node had applied index "
+                            + appliedOffset);
         }
     }
 
-    /// Makes an empty directory a voter's. Durable on return.
+    /// Formats a metadata directory for a voter. The result is durable on return.
     ///
-    /// @param directory empty or missing
-    /// @param clusterId the same on every node of the cluster
-    /// @return the identity, with a fresh directory id
-    /// @throws dev.weir.metadata.QuorumException the directory holds something, or the disk refused
+    /// @param directory an empty or missing directory
+    /// @param clusterId the id shared by all nodes of the cluster
+    /// @return the identity, with a new random directory id
+    /// @throws dev.weir.metadata.QuorumException if the directory is not empty or cannot be written
     public static DirectoryIdentity format(Path directory, UUID clusterId, int nodeId) {
         var identity = new DirectoryIdentity(clusterId, nodeId, UUID.randomUUID());
         MetadataDirectory.format(directory, identity, RaftGroupDirectory::format);
@@ -195,10 +197,10 @@ public final class MetadataQuorum implements AutoCloseable {
         }
     }
 
-    /// Reads whose directory it is, without locking it.
+    /// Reads a directory's identity without locking it.
     ///
-    /// @return empty if it is not formatted, or not even there
-    /// @throws dev.weir.metadata.QuorumException.Corrupt it cannot be told
+    /// @return empty if the directory is missing or not formatted
+    /// @throws dev.weir.metadata.QuorumException.Corrupt if `meta.properties` is invalid
     public static Optional<DirectoryIdentity> identityOf(Path directory) {
         try {
             return Optional.of(MetadataDirectory.identityOf(directory));
@@ -207,14 +209,15 @@ public final class MetadataQuorum implements AutoCloseable {
         }
     }
 
-    /// Starts the node's part. On return [#image] is the one of the last snapshot; newer entries
-    /// follow once a leader is known, which [#imageAtLeast] and the gateway's answers show.
+    /// Starts this node's quorum member. On return, [#image] reflects the last snapshot. Newer
+    /// entries are applied once a leader is known; use [#imageAtLeast] to wait for them.
     ///
-    /// @param config what to start; the directory must be formatted
-    /// @param configValidator the configuration keys that exist
-    /// @param halt called when this node must not go on
-    /// @throws dev.weir.metadata.QuorumException one line for an operator: not formatted, wiped,
-    ///   foreign, locked, port taken, damaged. The process should end
+    /// @param config the configuration; its directory must be formatted
+    /// @param configValidator validates dynamic configuration changes
+    /// @param halt called on a fatal error
+    /// @throws dev.weir.metadata.QuorumException with a one-line message for operators, if the
+    ///   directory is unformatted, wiped, corrupt, locked or another node's, or the port is in use.
+    ///   The process should exit.
     public static MetadataQuorum start(
             QuorumConfig config, ConfigValidator configValidator, HaltCallback halt) {
         var directory =
@@ -228,75 +231,78 @@ public final class MetadataQuorum implements AutoCloseable {
         }
     }
 
-    /// Whose directory this is.
+    /// Returns the identity of this node's metadata directory.
     public DirectoryIdentity identity() {
         return directory.identity();
     }
 
-    /// The port that other voters connect to; useful when the configuration said 0.
+    /// Returns the port that other voters connect to, which is useful if port 0 was configured.
     public int port() {
         return log.port();
     }
 
-    /// The newest image of this node. Never goes back.
+    /// Returns this node's latest image. Its offset never decreases.
     public ClusterImage image() {
         return publisher.image();
     }
 
-    /// Completes with an image whose offset is at least `offset` (`min_metadata_offset`), at once
-    /// if this node has one. Completes on the apply thread otherwise; exceptionally, with a
-    /// `CancellationException`, when the node closes. Bound the wait with `orTimeout`.
+    /// Returns a stage that completes with an image whose offset is at least `offset`
+    /// (`min_metadata_offset`). It completes immediately if this node has such an image, and
+    /// otherwise on the apply thread. It fails with a `CancellationException` if the node closes.
+    /// Use `orTimeout` to bound the wait.
     public CompletionStage<ClusterImage> imageAtLeast(long offset) {
         return publisher.imageAtLeast(offset);
     }
 
-    /// Tells `listener` the newest image, before this returns or just after, and then every change.
+    /// Subscribes `listener`, which receives the latest image before or shortly after this method
+    /// returns, and then every change.
     public ImageSubscription subscribe(ImageListener listener) {
         return publisher.subscribe(listener);
     }
 
-    /// Opens a watch for a far-away reader.
+    /// Opens a pollable stream of metadata changes for a remote reader.
     ///
-    /// @param fromOffset the last offset that the reader has seen: the first event comes when this
-    ///   node's image is at least that new, so that a resumed watch never goes back
-    /// @param signal called when [ImageWatch#poll] may have something after it had nothing; on the
-    ///   apply thread, so it only enqueues
+    /// @param fromOffset the last offset that the reader has seen. The first event is withheld
+    ///   until this node's image has reached it, so a resumed watch never goes backwards.
+    /// @param signal called when [ImageWatch#poll] may have an event after returning none. It runs
+    ///   on the apply thread, so it must only enqueue work.
     public ImageWatch watch(OptionalLong fromOffset, Runnable signal) {
         return publisher.watch(fromOffset, signal);
     }
 
-    /// The log itself, for tests that propose what no controller would.
+    /// Returns the log, for tests that propose batches which a controller would not.
     MetadataLog log() {
         return log;
     }
 
-    /// Gives up leadership, for whatever reason an operator or a test has; an election follows.
+    /// Gives up quorum leadership, which triggers an election.
     ///
-    /// @return false if this node did not lead
+    /// @return false if this node was not the leader
     boolean stepDown() {
         return log.stepDown();
     }
 
-    /// Whether this node votes, as far as it knows. One whose directory its configuration does not
-    /// list waits until a leader adds it: until then its image is empty.
+    /// Returns whether this node is a voter in its own view of the configuration. A node whose
+    /// directory is not listed waits, with an empty image, until the leader adds it.
     public boolean isVoter() {
         return log.isVoter();
     }
 
-    /// Hands leadership to another voter that is up to date and alive, and blocks until that is
-    /// done or did not work, seconds at most.
+    /// Transfers quorum leadership to another live, up-to-date voter. Blocks until the transfer
+    /// succeeds or fails, for at most a few seconds.
     ///
-    /// @return false if this node still leads; true if it does not, or never did
+    /// @return whether this node is not the leader afterwards
     public boolean transferLeadership() {
         return log.transferLeadership();
     }
 
-    /// Lets a leader whose node does not get done with its other work make way for another voter.
-    /// So does one whose heartbeats report that it is stuck in garbage collection.
+    /// Enables stall detection: as leader, this node steps down if its other work is stalled, or if
+    /// its heartbeats report that it is overloaded by garbage collection.
     ///
-    /// @param workAgeMs how long the oldest of that work has been waiting; asked by one thread
-    /// @param networkStallMs how long the threads that bring heartbeats have been standing still;
-    ///   asked by the controller's
+    /// @param workAgeMs how long the node's oldest other work has been waiting; called by one
+    ///   thread
+    /// @param networkStallMs how long the threads that receive heartbeats have been blocked; called
+    ///   on the controller thread
     public void setStallSuppliers(LongSupplier workAgeMs, LongSupplier networkStallMs) {
         monitor.setWorkAgeSuppliers(workAgeMs, controller::toleratedWorkMs);
         monitor.setSuccessorSupplier(controller::successors);
@@ -314,22 +320,23 @@ public final class MetadataQuorum implements AutoCloseable {
         return controller.lastRejection();
     }
 
-    /// The way to the controller.
+    /// Returns the interface for submitting commands to this node's controller.
     public ControllerGateway gateway() {
         return controller;
     }
 
-    /// The leader that this node believes in; empty while it knows none. May be out of date.
+    /// Returns the node id of the last known quorum leader, or empty if there is none. The value
+    /// may be out of date.
     public OptionalInt leaderHint() {
         return log.leaderHint();
     }
 
-    /// Ids of the nodes that vote, as far as this node knows.
+    /// Returns the node ids of the voters in this node's view of the configuration.
     public List<Integer> voters() {
         return log.voters().stream().map(voter -> RaftPeerIds.nodeId(voter.getId())).toList();
     }
 
-    /// What this node knows about the quorum right now.
+    /// Returns this node's current view of the quorum.
     public QuorumStatus status() {
         return log.status(directory.identity(), image().offset(), controller.isActive());
     }
@@ -340,9 +347,9 @@ public final class MetadataQuorum implements AutoCloseable {
         return log.voterProgress();
     }
 
-    /// Returns why the checks against the other voters keep this one from taking part, in one line
-    /// for an operator: its disk is stale, it is not at its quorum address, its log has diverged,
-    /// no voter has a log, or a running voter has its node id. Does not block.
+    /// Returns a one-line explanation for operators if this voter is blocked from taking part in
+    /// the quorum: its disk is stale, it is not at its quorum address, its log has diverged, no
+    /// voter has a log, or a running voter has its node id. Does not block.
     public Optional<String> admissionBlocker() {
         return gate.blocker();
     }
@@ -367,19 +374,20 @@ public final class MetadataQuorum implements AutoCloseable {
         return gate.hasLoggedStaleDisk();
     }
 
-    /// Returns what differs, by the node id of each voter whose metadata log contradicts this
-    /// node's. An entry survives restarts, until one of the two histories is discarded or the voter
-    /// is removed.
+    /// Returns a description of the divergence for each voter whose metadata log contradicts this
+    /// node's, by node id. An entry survives restarts, until one of the two logs is discarded or
+    /// the voter is removed.
     public SortedMap<Integer, String> divergences() {
         return gate.divergences();
     }
 
-    /// The past.
+    /// Returns the metadata history.
     public MetadataHistory history() {
         return history;
     }
 
-    /// Hands leadership over, snapshots, stops. Idempotent; blocks until everything is down.
+    /// Transfers leadership, takes a snapshot and stops. Idempotent. Blocks until shutdown is
+    /// complete.
     @Override
     public void close() {
         if (!isClosed.compareAndSet(false, true)) {

@@ -19,10 +19,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 
-/// Snapshot files `sm/snapshot.<term>_<index>` with their `.md5` companions, as the library lays
-/// them out, so that it can send them to a voter that lags behind.
+/// Reads and writes metadata snapshot files. It uses the Ratis layout, `sm/snapshot.<term>_<index>`
+/// with an `.md5` file beside it, so that Ratis can send snapshots to lagging voters.
 ///
-/// **Threading:** the state machine's apply thread.
+/// Not thread-safe. Used on the state machine's apply thread.
 final class MetadataSnapshotStore {
 
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
@@ -35,10 +35,10 @@ final class MetadataSnapshotStore {
         return storage;
     }
 
-    /// Gives the newest snapshot to `listener`.
+    /// Passes the latest snapshot to `listener`.
     ///
-    /// @return what it covers, inclusive; null if there is none
-    /// @throws IOException it cannot be read or fails its checksum
+    /// @return the last entry that the snapshot covers, or null if there is no snapshot
+    /// @throws IOException if the snapshot cannot be read or fails its checksum
     @Nullable TermIndex readLatest(MetadataLogListener listener) throws IOException {
         var latest = storage.loadLatestSnapshot();
         if (latest == null) {
@@ -52,8 +52,8 @@ final class MetadataSnapshotStore {
         return latest.getTermIndex();
     }
 
-    /// Has `listener` write a snapshot. Durable, name and checksum included, on return: what it
-    /// covers may be purged from the log.
+    /// Writes a snapshot of the state of `listener`. On return, the file, its name and its checksum
+    /// are durable, so the covered entries can be purged from the log.
     ///
     /// @param covered the last applied entry
     void write(TermIndex covered, MetadataLogListener listener) throws IOException {
@@ -66,7 +66,7 @@ final class MetadataSnapshotStore {
             fileOut.getFD().sync();
         }
         var md5 = MD5FileUtil.computeMd5ForFile(temporary.toFile());
-        // The checksum first: a snapshot without one would be passed over, or believed unchecked.
+        // Save the checksum first. A snapshot without one would be skipped or trusted unverified.
         MD5FileUtil.saveMD5File(file.toFile(), md5);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         AtomicFile.syncParent(file);

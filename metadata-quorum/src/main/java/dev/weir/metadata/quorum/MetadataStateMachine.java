@@ -27,28 +27,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The library's state machine: hands committed batches to a [MetadataLogListener] and turns what
-/// the library reports into the listener's events or a halt.
+/// Adapts a [MetadataLogListener] to the Ratis state machine interface. Forwards committed batches,
+/// snapshots and leadership changes, and halts the node when Ratis reports a fatal error.
 ///
-/// **Threading:** the library applies, snapshots and reports readiness on its one updater thread.
-/// [#notifyNotLeader] comes from other threads under the server's lock and only enqueues.
+/// Ratis applies entries, takes snapshots and reports readiness on its single updater thread. It
+/// calls [#notifyNotLeader] on other threads under the server's lock, so that method only enqueues
+/// an event.
 final class MetadataStateMachine extends BaseStateMachine {
 
     static final ByteString APPLIED = ByteString.copyFrom(new byte[] {1});
     static final ByteString SKIPPED = ByteString.copyFrom(new byte[] {0});
 
-    /// Why the library may have closed its division in a living process. A removed voter is not
-    /// always told more than that it is not known any more.
+    /// The halt message for when Ratis closes its division while the process is running. It names
+    /// both possible causes, because a removed voter does not always learn that it was removed.
     static final String STOPPED =
-            "the metadata quorum stopped working inside a living process: this voter was removed"
-                    + " ('weir cluster quorum' lists those there are; 'Replace a machine' in"
-                    + " docs/operations.md brings it back), or the library failed";
+            "the metadata quorum stopped unexpectedly on this node: either this voter was removed"
+                + " (list the voters with 'weir cluster quorum'; to add it again, see 'Replace a"
+                + " machine' in docs/guides/operations.md), or Ratis failed";
 
     private final MetadataSnapshotStore snapshots = new MetadataSnapshotStore();
     private final MetadataLogListener listener;
     private final HaltCallback halt;
 
-    /// Term of the newest configuration entry, which a new leader appends first. Updater thread.
+    /// The term of the latest configuration entry, which every new leader appends first. Accessed
+    /// only on the updater thread.
     private long configurationTerm;
 
     private long snapshotIndex = -1;
@@ -59,7 +61,7 @@ final class MetadataStateMachine extends BaseStateMachine {
         this.halt = halt;
     }
 
-    /// From here on a shutdown of the library is wanted and halts nothing.
+    /// Marks the coming Ratis shutdown as intentional, so that it does not halt the node.
     void markClosing() {
         isClosing = true;
     }
@@ -73,7 +75,8 @@ final class MetadataStateMachine extends BaseStateMachine {
         getLifeCycle().startAndTransition(() -> {});
     }
 
-    /// A leader's snapshot replaces the state. The library demands these very transitions.
+    /// Prepares for installing the leader's snapshot. Ratis requires exactly these lifecycle
+    /// transitions.
     @Override
     public void pause() {
         awaitLogFlushed();
@@ -128,7 +131,8 @@ final class MetadataStateMachine extends BaseStateMachine {
         try {
             snapshots.write(covered, listener);
         } catch (RuntimeException e) {
-            // The library closes its server on anything but an IOException, and the log is intact.
+            // Ratis closes its server on any exception other than IOException, although the log is
+            // intact.
             throw new IOException("cannot write a metadata snapshot", e);
         }
         snapshotIndex = covered.getIndex();
@@ -140,8 +144,8 @@ final class MetadataStateMachine extends BaseStateMachine {
         return snapshots.storage();
     }
 
-    /// Never validates: a rejection past this point would leak one of the library's permits, or
-    /// depose the leader.
+    /// Accepts every request. A rejection at this point would leak a Ratis permit or depose the
+    /// leader.
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) {
         return TransactionContext.newBuilder()
@@ -173,13 +177,14 @@ final class MetadataStateMachine extends BaseStateMachine {
         configurationTerm = term;
     }
 
-    /// The term comes from the configuration entry just applied: the server's current term may
-    /// already be a later one.
+    /// Reports the term of the configuration entry just applied, because the server's current term
+    /// may already be later.
     @Override
     public void notifyLeaderReady() {
         listener.onLeaderReady(configurationTerm);
         if (!isLeader()) {
-            // Deposed while this was on its way: the notification of that may have come first.
+            // Leadership was lost in the meantime, and that notification may have been delivered
+            // first.
             listener.onLeadershipLost();
         }
     }
@@ -192,8 +197,8 @@ final class MetadataStateMachine extends BaseStateMachine {
         }
     }
 
-    /// The only reliable sign of being deposed: a leader that lost its majority gets no
-    /// `notifyLeaderChanged`.
+    /// Reports the loss of leadership. This is the only reliable signal: a leader that loses its
+    /// majority gets no `notifyLeaderChanged`.
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pending) {
         listener.onLeadershipLost();
@@ -202,11 +207,11 @@ final class MetadataStateMachine extends BaseStateMachine {
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
         if (!isClosing) {
-            // What the library says of it is a file's name; why is in the cause.
+            // The message from Ratis contains only a file name. The reason is in the root cause.
             halt.halt(
-                    "the metadata log failed, nothing is written to it any more: "
+                    "the metadata log failed and can no longer be written: "
                             + RatisMetadataLog.rootMessage(cause)
-                            + ". Look at its disk, then start the node again",
+                            + ". Check its disk, then restart the node",
                     cause);
         }
     }

@@ -20,27 +20,28 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/// The library's metrics as Micrometer meters. The library finds this class by `ServiceLoader` and
-/// keeps one instance for the whole JVM, so several nodes of one process are told apart by the
-/// voter's name, which all of the library's registries begin with.
+/// Exports Ratis metrics to Micrometer.
 ///
-/// **Threading:** any thread.
+/// Ratis loads one instance per JVM through `ServiceLoader`. Several nodes in one process are
+/// distinguished by their peer id, which prefixes the name of every Ratis registry.
+///
+/// Thread-safe.
 public final class MicrometerMetricRegistries extends MetricRegistries {
 
-    /// Where the meters of each voter go, by its name `<nodeId>-<directoryId>`.
+    /// The meter registry of each voter, by peer id (`<nodeId>-<directoryId>`).
     private static final Map<String, MeterRegistry> ROUTES = new ConcurrentHashMap<>();
 
-    /// Takes the meters of voters that nobody routed: an empty composite drops them.
+    /// The registry for voters without a route. An empty composite discards all measurements.
     private static final MeterRegistry DISCARDING = new CompositeMeterRegistry();
 
     private final Map<MetricRegistryInfo, RefCounted> registries = new HashMap<>();
 
-    /// From now on meters of the voter `peerId` go to `meters`.
+    /// Registers the meters that voter `peerId` creates from now on in `meters`.
     static void route(String peerId, MeterRegistry meters) {
         ROUTES.put(peerId, meters);
     }
 
-    /// Ends [#route]. Meters that exist stay until the library removes them.
+    /// Reverses [#route]. Existing meters remain until Ratis removes them.
     static void unroute(String peerId) {
         ROUTES.remove(peerId);
     }
@@ -95,17 +96,17 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
     @Override
     public void addReporterRegistration(
             Consumer<RatisMetricRegistry> start, Consumer<RatisMetricRegistry> stop) {
-        // The meters are read where Micrometer publishes them.
+        // Micrometer publishes the meters, so Ratis reporters are not used.
     }
 
     @Override
     public void enableJmxReporter() {
-        // As above.
+        // Not supported; Micrometer publishes the meters.
     }
 
     @Override
     public void enableConsoleReporter(TimeDuration rate) {
-        // As above.
+        // Not supported; Micrometer publishes the meters.
     }
 
     private static MeterRegistry metersOf(@Nullable String prefix) {

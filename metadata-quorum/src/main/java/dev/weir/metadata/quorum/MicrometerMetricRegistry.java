@@ -21,14 +21,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/// One of the library's registries. Meters are named `<application>.<component>.<name>`, for
-/// example `ratis.log_worker.syncTime`, and tagged with the member they belong to. Where the
-/// library puts a peer into a name, the bridge puts it into the tag `peer`.
+/// A Ratis metric registry that is backed by Micrometer.
 ///
-/// **Threading:** any thread.
+/// Meters are named `<application>.<component>.<name>`, for example `ratis.log_worker.syncTime`,
+/// and are tagged with their `member`. A peer id in a Ratis metric name is moved to the `peer` tag.
+///
+/// Thread-safe.
 final class MicrometerMetricRegistry implements RatisMetricRegistry {
 
-    /// `<nodeId>-<directoryId>_<name>`, for example of the time since a peer's last heartbeat.
+    /// Matches per-peer metric names, `<nodeId>-<directoryId>_<name>`, such as that of the time
+    /// since a peer's last heartbeat.
     private static final Pattern PEER_METRIC_NAME =
             Pattern.compile("(\\d+-\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})_(.+)");
 
@@ -61,7 +63,7 @@ final class MicrometerMetricRegistry implements RatisMetricRegistry {
         };
     }
 
-    /// The library's counters also go down, so a gauge shows them.
+    /// Returns a counter that is exported as a gauge, because Ratis counters can decrease.
     @Override
     public LongCounter counter(String name) {
         var value = counters.computeIfAbsent(name, key -> new AtomicLong());

@@ -11,16 +11,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/// What one node needs to take part in the quorum.
+/// The configuration of one node's member of the metadata quorum.
 ///
-/// @param directory the formatted quorum directory
-/// @param nodeId this node's number; must be the directory's
-/// @param clusterId the cluster this node is known to belong to; null to take the directory's word
-/// @param listener where this node listens for the other voters
-/// @param voters all voters, this node included; empty for a quorum of this node alone. Read at the
-///   first start only: afterwards the Raft configuration in the directory stands
-/// @param tuning timeouts and bounds
-/// @param meters where the library's meters go
+/// @param directory the formatted metadata directory
+/// @param nodeId this node's id, which must match the directory's
+/// @param clusterId the expected cluster id, or null to accept the directory's
+/// @param listener the address on which this node accepts connections from other voters
+/// @param voters all voters including this node, or empty for a single-node quorum. Used only at
+///   the first start; afterwards the stored Raft configuration applies.
+/// @param tuning the timeouts and limits
+/// @param meters the registry for Ratis metrics
 public record QuorumConfig(
         Path directory,
         int nodeId,
@@ -34,36 +34,34 @@ public record QuorumConfig(
         voters = List.copyOf(voters);
     }
 
-    /// The quorum's own address: Ratis cannot share a port with the broker's services.
+    /// The quorum's listen address. Ratis cannot share a port with the broker's services.
     ///
-    /// @param host bind address
-    /// @param port 0 for any free one, which only a quorum of one can use
+    /// @param host the bind address
+    /// @param port the port, or 0 for any free port, which only a single-node quorum can use
     public record Listener(String host, int port) {
 
         public Listener {
             if (port < 0 || port > 65_535) {
-                throw new IllegalArgumentException("port " + port);
+                throw new IllegalArgumentException(
+                        "quorum port " + port + " is not between 0 and 65535");
             }
         }
     }
 
-    /// One voter as the others know it.
+    /// The identity and address of a voter.
     ///
-    /// @param nodeId the voter's number
-    /// @param directoryId its directory's id, part of its Raft name: a replaced disk is a new voter
-    /// @param host address the others connect to
+    /// @param directoryId the id of its metadata directory. It is part of the Raft peer id, so a
+    ///   replaced disk is a new voter.
+    /// @param host the host that other voters connect to
     /// @param port its quorum port
     public record Voter(int nodeId, UUID directoryId, String host, int port) {}
 
-    /// Timeouts and bounds; all intervals in milliseconds.
+    /// The quorum's timeouts and limits.
     ///
-    /// @param electionTimeoutMs lower bound of the election timeout; the upper bound is half as
-    ///   much again. Heartbeats are sent at half of it
-    /// @param snapshots when snapshots are taken
-    /// @param history how much of the past is kept
-    /// @param minFreeDiskBytes below this much usable space on the directory's disk the node halts,
+    /// @param electionTimeoutMs the lower bound of the election timeout. The upper bound is 1.5
+    ///   times this value, and the heartbeat interval is half of it.
+    /// @param minFreeDiskBytes the free space on the metadata disk below which the node halts,
     ///   because a full disk would truncate the file that holds its vote
-    /// @param controller the controller's times and limits
     public record Tuning(
             int electionTimeoutMs,
             SnapshotConfig snapshots,
@@ -71,31 +69,32 @@ public record QuorumConfig(
             long minFreeDiskBytes,
             ControllerSettings controller) {
 
-        /// Upper bound of the election timeout: a voter that is silent for longer counts as away.
+        /// Returns the upper bound of the election timeout. A voter that does not respond for
+        /// longer is considered unavailable.
         int maxElectionTimeoutMs() {
             return electionTimeoutMs + electionTimeoutMs / 2;
         }
     }
 
-    /// When the image is written to disk and the log before it is purged.
+    /// Controls when snapshots are taken and the log before them is purged.
     ///
-    /// @param entries log entries since the last snapshot
-    /// @param retainedEntries entries kept in the log below the snapshot, so that a voter that was
-    ///   away for a moment needs no snapshot
-    /// @param intervalMs a snapshot is also taken this often, if anything was applied since the
-    ///   last
-    /// @param segmentBytes size of a log file; the log is purged by whole files
+    /// @param entries the number of new log entries that triggers a snapshot
+    /// @param retainedEntries the number of entries kept before the snapshot, so that a briefly
+    ///   disconnected voter can catch up without one
+    /// @param intervalMs the interval of periodic snapshots, which are taken only if entries have
+    ///   been applied since the last
+    /// @param segmentBytes the size of a log segment; only whole segments are purged
     public record SnapshotConfig(
             int entries, int retainedEntries, long intervalMs, int segmentBytes) {
 
-        /// What a server runs with.
+        /// The production defaults.
         public static final SnapshotConfig DEFAULT =
                 new SnapshotConfig(10_000, 5_000, 10 * 60_000, 8 << 20);
     }
 
-    /// How much of the past `imageAt` can show.
+    /// The retention limits of the metadata history.
     ///
-    /// @param retentionMs age up to which applied batches are kept (`metadata.history.ms`)
-    /// @param retentionBytes bytes on disk they may take (`metadata.history.bytes`)
+    /// @param retentionMs how long applied batches are kept (`metadata.history.ms`)
+    /// @param retentionBytes the maximum size on disk (`metadata.history.bytes`)
     public record HistoryConfig(long retentionMs, long retentionBytes) {}
 }

@@ -15,22 +15,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Looks after a running quorum: free disk space, the library's division, a leader that does not
-/// get done with its work, snapshots by time. Says in the log when the process stood still.
+/// Runs the periodic background checks of a quorum member. It halts the node if the disk is nearly
+/// full or Ratis has stopped, makes a stalled leader step down, takes periodic snapshots, and logs
+/// process pauses.
 ///
-/// The division can be closed while its server and this process live on, and the last leader and
-/// commit index it reports stay as they were: only its life cycle tells.
+/// Ratis can close its division (this node's member of the Raft group) while the server keeps
+/// running and keeps reporting the last leader and commit index. Only the division's lifecycle
+/// state reveals this.
 final class QuorumHealthMonitor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumHealthMonitor.class);
     private static final long CHECK_MS = 1_000;
     private static final long CHECK_LEADER_MS = 250;
 
-    /// A check that comes later than this is worth a line: voters and brokers count on answers
+    /// A check that is later than this is logged, because voters and brokers expect responses
     /// within two seconds.
     private static final long PAUSE_WARN_MS = 1_000;
 
-    /// The pause between two attempts to hand over the controller role. The quorum takes no writes
+    /// The delay between two attempts to transfer the controller role. The quorum accepts no writes
     /// during an attempt.
     private static final long HAND_OVER_RETRY_MS = 10_000;
 
@@ -39,13 +41,13 @@ final class QuorumHealthMonitor implements AutoCloseable {
     private final HaltCallback halt;
     private final ScheduledExecutorService timer;
 
-    /// Whoever asks a disk that hangs for its free space waits as long as it hangs.
+    /// Separate from `timer`, which blocks when it queries the free space of a hung disk.
     private final ScheduledExecutorService leaderTimer;
 
-    /// A snapshot may take longer than a check may wait.
+    /// Separate from `timer`, so that a slow snapshot does not delay the checks.
     private final ScheduledExecutorService snapshotExecutor;
 
-    /// Owned by the check of the leader.
+    /// Accessed only on `leaderTimer`.
     private final LeaderStallDetector stallDetector = new LeaderStallDetector();
 
     private final PauseDetector pauses = PauseDetector.instance();
@@ -54,10 +56,10 @@ final class QuorumHealthMonitor implements AutoCloseable {
 
     private volatile Supplier<Set<Integer>> successors = Set::of;
 
-    /// Owned by the check of the leader.
+    /// Accessed only on `leaderTimer`.
     private long handOverAtMs = Long.MIN_VALUE;
 
-    /// When the last check ended; owned by the check.
+    /// When the last check ended. Accessed only on `timer`.
     private long checkedNs = System.nanoTime();
 
     private QuorumHealthMonitor(
@@ -80,9 +82,11 @@ final class QuorumHealthMonitor implements AutoCloseable {
         return monitor;
     }
 
-    /// How long the node's oldest work beside the quorum's has been waiting. Called by one thread.
+    /// Sets the inputs for detecting stalls in the node's other work. The suppliers are called by
+    /// one thread.
     ///
-    /// @param newToleratedWorkMs the age that is normal, judging by the other nodes
+    /// @param newWorkAgeMs how long the oldest work outside the quorum has been waiting
+    /// @param newToleratedWorkMs the age that is normal, compared with the other nodes
     void setWorkAgeSuppliers(LongSupplier newWorkAgeMs, LongSupplier newToleratedWorkMs) {
         workAgeMs = newWorkAgeMs;
         toleratedWorkMs = newToleratedWorkMs;
@@ -93,12 +97,13 @@ final class QuorumHealthMonitor implements AutoCloseable {
         successors = newSuccessors;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // a failure is handled inside
+    @SuppressWarnings("FutureReturnValueIgnored") // runOrHalt handles failures.
     private void schedulePeriodic(ScheduledExecutorService threads, long ms, Runnable work) {
         threads.scheduleWithFixedDelay(() -> runOrHalt(work), ms, ms, TimeUnit.MILLISECONDS);
     }
 
-    /// Often while this node leads or knows no leader, and else just to notice when it does.
+    /// Checks the leader and schedules the next check, sooner if this node is the leader or no
+    /// leader is known.
     private void runLeaderCheck() {
         runOrHalt(this::checkLeader);
         try {
@@ -110,7 +115,7 @@ final class QuorumHealthMonitor implements AutoCloseable {
                                     : CHECK_MS,
                             TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
-            // The watch is over.
+            // The monitor has been closed.
         }
     }
 
@@ -119,7 +124,7 @@ final class QuorumHealthMonitor implements AutoCloseable {
             work.run();
         } catch (RuntimeException | Error e) {
             if (!timer.isShutdown()) {
-                halt.halt("cannot look after the metadata quorum", e);
+                halt.halt("a periodic task of the metadata quorum failed", e);
             }
         }
     }
@@ -130,10 +135,12 @@ final class QuorumHealthMonitor implements AutoCloseable {
         }
         var lateMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - checkedNs) - CHECK_MS;
         if (lateMs > PAUSE_WARN_MS) {
-            LOG.warn("this process, or its machine, stood still for {} ms", lateMs);
+            LOG.warn("This process or its machine was paused for {} ms", lateMs);
         }
         if (reserve.isExhausted()) {
-            halt.halt("the metadata disk is nearly full; free some space, then start again", null);
+            halt.halt(
+                    "the metadata disk is nearly full; free some space, then restart the node",
+                    null);
         }
         if (!log.isHealthy()) {
             halt.halt(MetadataStateMachine.STOPPED, null);
@@ -151,19 +158,19 @@ final class QuorumHealthMonitor implements AutoCloseable {
                             toleratedWorkMs.getAsLong(),
                             LeaderStallDetector.MIN_TIMEOUT_MS + pauses.timeoutExtensionMs());
             if (log.isStalled(stallDetector, ageMs, toleratedMs, nowMs)) {
-                // Act before logging: a blocked log may be the cause of the stall.
+                // Resign before logging, because blocked log output may be the cause of the stall.
                 log.resign();
                 LOG.warn(
-                        "this node is the controller and does not get done with its work: it makes"
-                            + " way for another one; does its disk hang, or are the other voters"
-                            + " away?");
+                        "This node is stepping down as the controller because it is not making"
+                                + " progress; check whether its disk hangs or the other voters are"
+                                + " unreachable");
             } else if (nowMs >= handOverAtMs && !successors.get().isEmpty()) {
                 handOverAtMs = nowMs + HAND_OVER_RETRY_MS;
                 log.transferLeadershipToHealthy(successors.get());
             }
         } catch (RuntimeException e) {
-            // A division that is being closed answers no questions. The other check says why.
-            LOG.debug("could not look after the leader", e);
+            // Queries fail while the division is closing. check() reports that case.
+            LOG.debug("Failed to check the quorum leader", e);
         }
     }
 

@@ -11,7 +11,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// Tries the quorum's port before the library does, which answers a taken one with `System.exit`.
+/// Checks that the quorum port can be bound before Ratis starts, because Ratis calls `System.exit`
+/// if the port is in use.
 final class QuorumPortChecker {
 
     private static final int BACKLOG = 1;
@@ -21,8 +22,8 @@ final class QuorumPortChecker {
 
     private QuorumPortChecker() {}
 
-    /// Makes the library throw where it would end the process, and gives back the JVM's handler of
-    /// uncaught exceptions, which its class initialiser replaces by one that exits.
+    /// Makes Ratis throw instead of exiting the process. Also restores the JVM's default uncaught
+    /// exception handler, which a Ratis class initializer replaces with one that exits.
     static void disableSystemExit() {
         var handler = Thread.getDefaultUncaughtExceptionHandler();
         ExitUtils.disableSystemExit();
@@ -30,20 +31,22 @@ final class QuorumPortChecker {
         Thread.setDefaultUncaughtExceptionHandler(handler);
     }
 
-    /// @return the port that was free a moment ago: the listener's, or any if that is 0
-    /// @throws QuorumException.BindFailed it cannot be bound
+    /// Returns a port that was just free: the listener's port, or a random one if that is 0.
+    ///
+    /// @throws QuorumException.BindFailed if the port cannot be bound
     static int check(QuorumConfig.Listener listener) {
         if (listener.port() != 0) {
             return bind(listener);
         }
-        // Below the range that the system hands out: such a port could be gone the next moment.
+        // Choose below the ephemeral port range, in which the port could be taken before Ratis
+        // binds it.
         var random = ThreadLocalRandom.current();
         for (var attempt = 1; attempt < RANDOM_PORT_ATTEMPTS; attempt++) {
             try {
                 var port = random.nextInt(MIN_RANDOM_PORT, MAX_RANDOM_PORT);
                 return bind(new QuorumConfig.Listener(listener.host(), port));
             } catch (QuorumException.BindFailed e) {
-                // Another one.
+                // Try another port.
             }
         }
         return bind(listener);

@@ -5,21 +5,22 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// What this node knows about the quorum at one moment. A snapshot for people and health checks;
-/// nothing is decided on it.
+/// One node's view of the metadata quorum at a point in time. It is used only for display and
+/// health checks.
 ///
-/// @param clusterId the cluster, which is also the Raft group
-/// @param nodeId this node
-/// @param directoryId this node's directory
-/// @param role this node's part
-/// @param leaderId the leader this node believes in
-/// @param term Raft term this node is in
-/// @param commitIndex last index this node knows to be committed
-/// @param appliedIndex last index applied here, inclusive; entries of the log's own included
-/// @param metadataOffset offset of this node's image: index of the last batch that changed it
-/// @param isActiveController this node's controller decides
-/// @param isHealthy the Raft division runs; false means that the node is about to halt
-/// @param voters the current configuration, by node id
+/// @param clusterId the cluster id, which is also the Raft group id
+/// @param nodeId this node's id
+/// @param directoryId the id of this node's metadata directory
+/// @param role this node's Raft role
+/// @param leaderId the last known leader, if any
+/// @param term this node's current Raft term
+/// @param commitIndex the last index that this node knows to be committed
+/// @param appliedIndex the last index applied on this node, counting Raft's internal entries
+/// @param metadataOffset the offset of this node's image, which is the index of the last batch that
+///   changed it
+/// @param isActiveController whether this node is the active controller
+/// @param isHealthy whether the Raft division is running; if not, the node is about to halt
+/// @param voters the voters in the current configuration, sorted by node id
 public record QuorumStatus(
         UUID clusterId,
         int nodeId,
@@ -38,7 +39,7 @@ public record QuorumStatus(
         voters = List.copyOf(voters);
     }
 
-    /// A voter's part in its term.
+    /// A voter's Raft role.
     public enum Role {
         LEADER,
         FOLLOWER,
@@ -47,14 +48,12 @@ public record QuorumStatus(
         OUT
     }
 
-    /// One voter of the configuration.
+    /// One voter in the Raft configuration.
     ///
-    /// @param nodeId its number
-    /// @param directoryId its directory
-    /// @param address `host:port` the others connect to
+    /// @param address the `host:port` that other voters connect to
     public record VoterStatus(int nodeId, UUID directoryId, String address) {}
 
-    /// How much of the metadata log a node has, as the leader knows it.
+    /// A voter's replication progress, as seen by the leader.
     ///
     /// @param matchIndex the last index that the node has, inclusive
     /// @param contactAgeMs milliseconds since the node last responded; 0 for the leader itself

@@ -16,8 +16,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Reads a [QuorumStatus] from the library. Its fields are read one after the other, so they may be
-/// of slightly different moments.
+/// Builds a [QuorumStatus] from the state of the Ratis server. The fields are not read atomically,
+/// so they may be slightly inconsistent.
 final class QuorumStatusReader {
 
     private QuorumStatusReader() {}

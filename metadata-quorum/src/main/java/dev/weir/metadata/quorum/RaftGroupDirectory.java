@@ -24,20 +24,23 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Properties;
 
-/// `raft/<clusterId>/`: laid out once by `format`, and checked before every start, because the
-/// library would silently lay out a missing one again and vote a second time in the same term.
+/// Formats and validates the Ratis storage directory, `raft/<clusterId>/`.
+///
+/// It is validated before every start, because Ratis would silently recreate a missing directory
+/// and could then vote twice in the same term.
 final class RaftGroupDirectory {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupDirectory.class);
 
-    /// Term and vote, as Java properties. A full disk can leave it empty (ADR 0005).
+    /// The file that holds the term and vote, as Java properties. A full disk can leave it empty
+    /// (ADR 0005).
     private static final String VOTE_FILE = "raft-meta";
 
     private static final String VOTERS_FILE = "raft-meta.conf";
 
     private RaftGroupDirectory() {}
 
-    /// Lays out an empty group. Durable on return.
+    /// Creates the storage for an empty Raft group. The result is durable on return.
     static void format(Path directory, DirectoryIdentity identity) {
         var group = groupPath(directory, identity);
         try {
@@ -60,7 +63,8 @@ final class RaftGroupDirectory {
         AtomicFile.syncDirectory(directory);
     }
 
-    /// Moves the group and the history into the new directory `target`. Durable on return.
+    /// Moves the Raft storage and the history into the new directory `target`. The move is durable
+    /// on return.
     static void moveLog(MetadataDirectory directory, Path target) {
         try {
             PrivateDirectories.create(target);
@@ -76,11 +80,11 @@ final class RaftGroupDirectory {
         AtomicFile.syncParent(target);
     }
 
-    /// Refuses a group that is missing, foreign, or has lost its vote.
+    /// Validates the Raft storage, and quarantines the voters file if it is corrupt.
     ///
-    /// @throws QuorumException.WipedDirectory term and vote are gone
-    /// @throws QuorumException.ForeignDirectory another group is there, which the library would
-    ///   open too
+    /// @throws QuorumException.WipedDirectory if the storage, or its term and vote, are missing
+    /// @throws QuorumException.ForeignDirectory if it contains another Raft group, which Ratis
+    ///   would also open
     static void check(MetadataDirectory directory) {
         var path = directory.path();
         var clusterId = directory.identity().clusterId().toString();
@@ -102,20 +106,21 @@ final class RaftGroupDirectory {
         quarantineIfCorrupt(votersFile(directory));
     }
 
-    /// The voters as of the last change, an entry of the log.
+    /// Returns the file in which Ratis keeps a copy of the log's latest configuration entry.
     static Path votersFile(MetadataDirectory directory) {
         return groupPath(directory.path(), directory.identity())
                 .resolve("current")
                 .resolve(VOTERS_FILE);
     }
 
-    /// The library does without this file, and stops over one that says nonsense.
+    /// Moves a corrupt voters file aside. Ratis can start without the file, but not with an invalid
+    /// one.
     private static void quarantineIfCorrupt(Path file) {
         try {
             if (Files.exists(file) && !isValid(Files.readAllBytes(file))) {
                 var quarantined = file.resolveSibling(VOTERS_FILE + ".damaged");
                 Files.move(file, quarantined, StandardCopyOption.REPLACE_EXISTING);
-                LOG.warn("a damaged list of voters was set aside: {}", quarantined);
+                LOG.warn("Quarantined a corrupt Raft configuration file as {}", quarantined);
             }
         } catch (IOException e) {
             throw new QuorumException.Io(file, "read", e);

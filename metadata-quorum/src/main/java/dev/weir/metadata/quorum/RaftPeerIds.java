@@ -9,7 +9,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 
 import java.util.UUID;
 
-/// A voter's Raft name, `<nodeId>-<directoryId>`, taken apart.
+/// Converts between Weir's voter types and Ratis peers, whose ids have the form
+/// `<nodeId>-<directoryId>`.
 final class RaftPeerIds {
 
     private RaftPeerIds() {}

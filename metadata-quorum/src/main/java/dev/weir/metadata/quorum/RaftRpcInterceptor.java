@@ -23,16 +23,17 @@ import org.jspecify.annotations.Nullable;
 import java.util.EnumSet;
 import java.util.function.Consumer;
 
-/// Lets only voters' calls through the quorum's port, and of those only what is meant for this one.
+/// A gRPC interceptor for the quorum port that accepts only voter-to-voter calls, and only Raft
+/// messages addressed to this voter.
 ///
-/// The library also serves its client and admin protocols there, without any authorisation: whoever
-/// reached the port could write to the log or change the membership. This node calls both in
-/// process only, so nobody needs them on the network.
+/// Ratis also serves its client and admin protocols on this port without authorization, so any peer
+/// could write to the log or change the membership. This node uses both only in process, so they
+/// are blocked on the network.
 ///
-/// The library does not look at whom a voter's call is addressed to either: a voter that is listed
-/// under another's address would answer for both, and count twice.
+/// Ratis does not check the recipient of a Raft message either. A voter listed under another
+/// voter's address would respond for both and be counted twice.
 ///
-/// Votes, entries and snapshots also have to pass the [VoterAdmissionGate].
+/// Votes, entries and snapshots must also pass the [VoterAdmissionGate].
 final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterceptor {
 
     private static final String VOTERS_SERVICE = "ratis.grpc.RaftServerProtocolService";
@@ -40,18 +41,18 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
     private final String peerId;
     private final VoterAdmissionGate gate;
 
-    /// Nobody listens until the server runs.
+    /// Does nothing until the server is running.
     private volatile Consumer<RaftPeerId> linkBrokenListener = _ -> {};
 
-    /// @param peerId this voter's name
+    /// Creates the interceptor for the voter with this peer id.
     RaftRpcInterceptor(String peerId, VoterAdmissionGate gate) {
         this.gate = gate;
         this.peerId = peerId;
     }
 
-    /// Tells of every broken connection on which another voter sent entries.
+    /// Sets the listener for broken connections on which another voter sent log entries.
     ///
-    /// @param listener called on the transport's threads; only enqueues
+    /// @param listener called on the transport's threads; must not block
     void setLinkBrokenListener(Consumer<RaftPeerId> listener) {
         linkBrokenListener = listener;
     }
@@ -73,12 +74,14 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
             return new FilteringListener<>(call, next.startCall(call, headers));
         }
         call.close(
-                Status.PERMISSION_DENIED.withDescription("this port is for voters only"),
+                Status.PERMISSION_DENIED.withDescription(
+                        "the quorum port accepts only calls between voters"),
                 new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
-    /// Ends a call at its first message for another voter, or that the gate refuses.
+    /// Closes a call at the first message that is addressed to another voter or is rejected by the
+    /// gate.
     private final class FilteringListener<Q, R> extends SimpleForwardingServerCallListener<Q> {
 
         private final ServerCall<Q, R> call;
@@ -103,7 +106,7 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
             if (header == null) {
                 super.onMessage(message);
             } else if (!header.getReplyId().toStringUtf8().equals(peerId)) {
-                reject("this is voter " + peerId);
+                reject("the request is addressed to another voter; this is voter " + peerId);
             } else {
                 inbound.filter(header.getRequestorId().toStringUtf8(), message)
                         .ifPresentOrElse(
@@ -112,7 +115,8 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
                                         reject(
                                                 "voter "
                                                         + peerId
-                                                        + " refuses; its log has the reason"));
+                                                        + " rejected the request; see its log for"
+                                                        + " the reason"));
             }
         }
 

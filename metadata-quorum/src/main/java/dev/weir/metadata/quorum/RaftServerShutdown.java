@@ -8,10 +8,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 
-/// Stops the library's server, in bounded time.
+/// Stops the Ratis server with a timeout.
 ///
-/// Its own stop waits for its apply thread without a bound, and that thread never ends if an entry
-/// fails in it while the stop has begun: the process would hang in its shutdown.
+/// Ratis waits indefinitely for its apply thread, which never exits if applying an entry fails
+/// during shutdown. Without the timeout, the process would hang.
 final class RaftServerShutdown {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftServerShutdown.class);
@@ -19,14 +19,14 @@ final class RaftServerShutdown {
 
     private RaftServerShutdown() {}
 
-    /// Blocks until the server is down, for 15 s at most.
+    /// Stops the server, blocking for at most 15 seconds.
     static void stop(Closeable server) {
         stop(server, TIMEOUT);
     }
 
-    /// Blocks until the server is down, or the time is over.
+    /// Stops the server, blocking for at most `timeout`.
     ///
-    /// @return whether it is down
+    /// @return whether the shutdown finished in time
     static boolean stop(Closeable server, Duration timeout) {
         var closing =
                 Thread.ofPlatform()
@@ -38,8 +38,8 @@ final class RaftServerShutdown {
                 return true;
             }
             LOG.warn(
-                    "the metadata quorum did not stop within {} ms: it is left to the end of the"
-                            + " process",
+                    "The metadata quorum did not stop within {} ms; continuing the shutdown without"
+                            + " it",
                     timeout.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -51,7 +51,7 @@ final class RaftServerShutdown {
         try {
             server.close();
         } catch (IOException | RuntimeException e) {
-            LOG.warn("the metadata quorum did not stop cleanly: {}", e.toString());
+            LOG.warn("The metadata quorum did not stop cleanly: {}", e.toString());
         }
     }
 }

@@ -50,9 +50,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The metadata log on Apache Ratis: one Raft server with one group, whose id is the cluster's.
+/// Implements the [MetadataLog] with an embedded Apache Ratis server. The server has one Raft
+/// group, whose id is the cluster id.
 ///
-/// **Threading:** any thread, except that one thread only may [#propose].
+/// Thread-safe, except that only one thread may call [#propose].
 final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RatisMetadataLog.class);
@@ -66,7 +67,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     private final RaftGroupId groupId;
     private final AdaptiveElectionTimeouts timeouts;
 
-    /// One client and rising call ids: the library's retry cache never takes two batches for one.
+    /// With one client id and increasing call ids, the Ratis retry cache never mistakes a new batch
+    /// for a retry.
     private final ClientId clientId = ClientId.randomId();
 
     private final AtomicLong callId = new AtomicLong();
@@ -84,14 +86,14 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         this.port = port;
     }
 
-    /// Starts the Raft server. Applies nothing yet that the last snapshot does not hold: the rest
-    /// follows once a leader is known.
+    /// Starts the Raft server and loads the latest snapshot. Later entries are applied once a
+    /// leader is known.
     ///
-    /// @param directory open, and checked by [RaftGroupDirectory#check]
-    /// @param gate opened here; the caller closes it
-    /// @throws QuorumException.BindFailed the listener's port is in use
-    /// @throws QuorumException.StartFailed the log or a snapshot is damaged; the process must end,
-    ///   because the library keeps its lock
+    /// @param directory an open directory that has passed [RaftGroupDirectory#check]
+    /// @param gate opened by this method; the caller closes it
+    /// @throws QuorumException.BindFailed if the listener's port is in use
+    /// @throws QuorumException.StartFailed if the log or a snapshot is corrupt. The process must
+    ///   exit, because Ratis does not release its lock.
     static RatisMetadataLog start(
             QuorumConfig config,
             MetadataDirectory directory,
@@ -152,7 +154,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 config.voters().stream()
                         .anyMatch(voter -> voter.directoryId().equals(identity.directoryId()));
         if (!isVoter) {
-            // Started with the others in its list it would stand for election among them.
+            // Start with no peers. Otherwise this node would start elections before it has been
+            // added.
             return List.of();
         }
         return config.voters().stream()
@@ -177,26 +180,26 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return server.getId();
     }
 
-    /// Whether the newest configuration that this node knows has it.
+    /// Returns whether this node is in the latest Raft configuration that it knows.
     boolean isVoter() {
         return division.getRaftConf().getPeer(server.getId()) != null;
     }
 
-    /// The voters of the newest configuration that this node knows.
+    /// Returns the voters in the latest Raft configuration that this node knows.
     Collection<RaftPeer> voters() {
         return division.getRaftConf().getCurrentPeers();
     }
 
-    /// Whether this voter follows that leader now.
+    /// Returns whether this voter is currently a follower of `leader`.
     boolean isFollowing(RaftPeerId leader) {
         var info = division.getInfo();
         return !isClosed && info.isFollower() && leader.equals(info.getLeaderId());
     }
 
-    /// Stands for election at once, as if that leader had asked for it, if it still is the leader
-    /// of this voter's term.
+    /// Starts an election immediately, as if `leader` had requested it.
     ///
-    /// @return false if it is not, or the library would not
+    /// @return false if `leader` is no longer the leader of this voter's term, or Ratis rejects the
+    ///   request
     boolean startElection(RaftPeerId leader) {
         var last = division.getRaftLog().getLastEntryTermIndex();
         if (last == null) {
@@ -207,7 +210,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                     .getServerReply()
                     .getSuccess();
         } catch (IOException e) {
-            LOG.info("could not stand for election: {}", e.toString());
+            LOG.info("Failed to start an election: {}", e.toString());
             return false;
         }
     }
@@ -238,7 +241,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 method.invoke(division, skipPreVote);
                 return true;
             } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("Failed to start an election in Ratis", e);
+                throw new IllegalStateException("failed to start an election in Ratis", e);
             }
         }
     }
@@ -257,13 +260,13 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 .build();
     }
 
-    /// Who answered this leader, and when.
+    /// Returns when each follower last responded to this leader.
     VoterLiveness liveVoters() {
         return VoterLiveness.of(division);
     }
 
-    /// Replaces the voters, if they still are `current`. Completes when the new configuration is
-    /// committed; also exceptionally.
+    /// Replaces the voters if they still equal `current`. The future completes when the new
+    /// configuration is committed or the change fails.
     CompletableFuture<RaftClientReply> setVoters(
             Collection<RaftPeer> current, Collection<RaftPeer> next) {
         var arguments =
@@ -285,7 +288,11 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     @Override
     public CompletionStage<ProposalOutcome> propose(byte[] batch) {
         if (batch.length > MAX_BATCH_BYTES) {
-            throw new IllegalArgumentException("a batch of " + batch.length + " bytes");
+            throw new IllegalArgumentException(
+                    "a metadata batch of "
+                            + batch.length
+                            + " bytes exceeds the limit of "
+                            + MAX_BATCH_BYTES);
         }
         if (isClosed) {
             return unknown("closed");
@@ -300,7 +307,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                         .setMessage(MetadataStateMachine.message(batch))
                         .build();
         try {
-            // Refusals come in both shapes: a failed future, and a reply without success.
+            // Ratis reports a rejection either as a failed future or as an unsuccessful reply.
             return server.submitClientRequestAsync(request)
                     .handle((reply, failure) -> outcome(reply, failure));
         } catch (IOException e) {
@@ -331,17 +338,18 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return leader == null ? OptionalInt.empty() : OptionalInt.of(RaftPeerIds.nodeId(leader));
     }
 
-    /// The port that voters connect to.
+    /// Returns the port that other voters connect to.
     int port() {
         return port;
     }
 
-    /// Whether the current configuration has at most one voter.
+    /// Returns whether the current configuration has at most one voter.
     boolean isSoleVoter() {
         return division.getRaftConf().getCurrentPeers().size() <= 1;
     }
 
-    /// Whether the division runs. The server and the process can outlive it.
+    /// Returns whether the Ratis division is running. It can close while the server and the process
+    /// keep running.
     boolean isHealthy() {
         var state = division.getInfo().getLifeCycleState();
         return state == LifeCycle.State.RUNNING
@@ -350,8 +358,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 || state == LifeCycle.State.PAUSED;
     }
 
-    /// Whether this node leads and does not get done with what it took: it should step down, if
-    /// there is anybody to make way for.
+    /// Returns whether this node is a stalled leader that should step down. A sole voter never is.
     ///
     /// @param workAgeMs how long the node's oldest other work has been waiting
     /// @param toleratedMs see [LeaderStallDetector.Sample]
@@ -375,7 +382,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 nowMs);
     }
 
-    /// Last index in this node's log, inclusive; -1 if it is empty and there is no snapshot.
+    /// Returns the last index in this node's log, or -1 if it is empty and there is no snapshot.
     long lastIndex() {
         return division.getRaftLog().getNextIndex() - 1;
     }
@@ -388,10 +395,10 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return QuorumStatusReader.progress(division);
     }
 
-    /// Writes a snapshot now, if anything was applied since the last one, and purges the log before
+    /// Writes a snapshot if entries have been applied since the last one, and purges the log before
     /// it.
     ///
-    /// @return false if none was written; the log is kept
+    /// @return false if the request failed, in which case the log is kept
     boolean snapshot() {
         var request =
                 SnapshotManagementRequest.newCreate(
@@ -404,14 +411,14 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         try {
             return server.snapshotManagement(request).isSuccess();
         } catch (IOException e) {
-            LOG.warn("could not snapshot the metadata: {}", e.getMessage());
+            LOG.warn("Failed to write a metadata snapshot: {}", e.getMessage());
             return false;
         }
     }
 
-    /// Hands leadership to another voter, the one heard last first.
+    /// Transfers leadership to another voter, trying the one that responded most recently first.
     ///
-    /// @return false if this node leads and nobody took over
+    /// @return false if this node is still the leader
     boolean transferLeadership() {
         if (!division.getInfo().isLeader()) {
             return true;
@@ -432,8 +439,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             int nodeId = RaftPeerIds.nodeId(peerId);
             if (healthyNodeIds.contains(nodeId)) {
                 LOG.warn(
-                        "Handing the controller role to node {} because this node spends too much"
-                                + " time in garbage collection pauses",
+                        "Transferring the controller role to node {} because this node spends too"
+                                + " much time in garbage collection pauses",
                         nodeId);
                 if (transferTo(peerId) || !division.getInfo().isLeader()) {
                     return;
@@ -442,14 +449,17 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         }
     }
 
-    /// Makes way for another voter without waiting for this node's disk, as [#transferLeadership]
-    /// does. The others' timers would take seconds, so they are asked to stand, the one heard last
-    /// first.
+    /// Gives up leadership without waiting for this node's disk, unlike [#transferLeadership].
+    /// Because the other voters' election timers would take seconds, asks one of them to start an
+    /// election, trying the one that responded most recently first.
     void resign() {
         var committed = division.getRaftLog().getTermIndex(lastCommittedIndex());
         for (var peerId : liveVoters().peerIds()) {
             if (committed != null && requestElection(peerId, committed)) {
-                LOG.info("voter {} stands for election in place of this one", peerId);
+                LOG.info(
+                        "Voter {} has started an election to replace this node as the quorum"
+                                + " leader",
+                        peerId);
                 break;
             }
         }
@@ -473,14 +483,14 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             Thread.currentThread().interrupt();
             return false;
         } catch (ExecutionException | TimeoutException e) {
-            LOG.info("voter {} does not stand for election: {}", peerId, e.toString());
+            LOG.info("Failed to ask voter {} to start an election: {}", peerId, e.toString());
             return false;
         }
     }
 
-    /// Gives up leadership without naming a successor.
+    /// Gives up leadership without choosing a successor.
     ///
-    /// @return false if this node did not lead
+    /// @return false if this node was not the leader or the request failed
     boolean stepDown() {
         return transferTo(null);
     }
@@ -502,13 +512,13 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             Thread.currentThread().interrupt();
             return true;
         } catch (IOException | ExecutionException | TimeoutException e) {
-            LOG.info("could not transfer the metadata leadership to {}: {}", peerId, e.toString());
+            LOG.info("Failed to transfer the quorum leadership to {}: {}", peerId, e.toString());
             return false;
         }
     }
 
-    /// Transfers leadership, snapshots and stops. Idempotent; blocks until the server is down, for
-    /// 15 s at most.
+    /// Transfers leadership, takes a snapshot and stops. Idempotent. Waits up to 15 seconds for the
+    /// server to stop.
     @Override
     public void close() {
         if (isClosed) {
@@ -520,23 +530,40 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         RaftServerShutdown.stop(server);
     }
 
-    /// A list of voters that can be read and names others than there were is not noticed by the
-    /// library until it misses itself in it.
+    /// Describes a startup failure. If the voters file parses but lists the wrong voters, Ratis
+    /// fails without a message when it does not find this node in it.
     private static String reason(MetadataDirectory directory, Exception failure) {
         var message = rootMessage(failure);
         return message.equals("null")
                 ? RaftGroupDirectory.votersFile(directory)
-                        + " is damaged: move it away and start again, the log has the same"
+                        + " is corrupt: move it away and restart the node, which then reads the"
+                        + " voters from the log"
                 : message;
     }
 
-    /// What was wrong in the first place, in one line.
+    /// Returns the message of the root cause, on one line.
     static String rootMessage(Throwable failure) {
         var root = failure;
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        // One line for an operator, whatever the library had to say.
         return String.valueOf(root.getMessage()).replaceAll("\\s+", " ");
+    }
+
+    /// The thread group for Ratis threads. It halts the node if one of them dies from an uncaught
+    /// exception, because the Ratis server would otherwise keep running without that thread.
+    private static final class HaltingThreadGroup extends ThreadGroup {
+
+        private final HaltCallback halt;
+
+        HaltingThreadGroup(String name, HaltCallback halt) {
+            super(name);
+            this.halt = halt;
+        }
+
+        @Override
+        public void uncaughtException(Thread thread, Throwable failure) {
+            halt.halt("metadata quorum thread " + thread.getName() + " died", failure);
+        }
     }
 }

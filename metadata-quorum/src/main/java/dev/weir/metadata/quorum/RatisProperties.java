@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// The library's settings, each with the reason why its default will not do (ADR 0005).
+/// Builds the Ratis configuration. The comments explain why each default is overridden (ADR 0005).
 final class RatisProperties {
 
     private static final int RETAINED_SNAPSHOTS = 3;
@@ -32,7 +32,8 @@ final class RatisProperties {
     }
 
     private static void network(RaftProperties properties, String host, int port) {
-        // GatedTransport selects gRPC: the others advance a diverged follower's match index.
+        // GatedRaftTransport selects gRPC, because the other transports advance a diverged
+        // follower's match index.
         GrpcConfigKeys.Server.setHost(properties, host);
         GrpcConfigKeys.Server.setPort(properties, port);
         // Epoll would unpack a native library into /tmp, which may be mounted noexec.
@@ -43,46 +44,47 @@ final class RatisProperties {
             RaftProperties properties, QuorumConfig.Tuning tuning, boolean isSoleVoter) {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ms(tuning.electionTimeoutMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ms(tuning.maxElectionTimeoutMs()));
-        // Alone there is nobody to wait for.
+        // A sole voter need not wait for others.
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ms(isSoleVoter ? 20 : 200));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ms(isSoleVoter ? 40 : 400));
-        // A vote is flushed before it is sent. The default of 3 s would undercut AdaptiveTimeouts.
+        // A vote is flushed before it is sent. The default of 3 s would undercut
+        // AdaptiveElectionTimeouts.
         RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ms(20_000));
-        // A new voter flushes its term and a snapshot before it responds. Ratis starts counting its
-        // silence one election timeout in the past.
+        // A new voter flushes its term and a snapshot before it responds. Ratis initializes its
+        // last response time to one election timeout in the past.
         RaftServerConfigKeys.setStagingTimeout(
                 properties, ms(15_000L + tuning.maxElectionTimeoutMs()));
-        // By default a leader that lost its majority does not stand again for 10 s.
+        // By default, a leader that lost its majority starts no election for 10 s.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(2_000));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, ms(10_000));
         RaftServerConfigKeys.Notification.setNoLeaderTimeout(properties, ms(10_000));
-        // By default a peer that was away for 20 s is only tried every 5 s.
+        // By default, a peer that has been unreachable for 20 s is retried only every 5 s.
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 200ms,100000");
     }
 
     private static void log(RaftProperties properties, QuorumConfig.SnapshotConfig snapshots) {
-        // The largest entry; the write buffer must hold it with its frame.
+        // This limits the size of an entry. The write buffer must hold one, including its framing.
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 properties, SizeInBytes.valueOf("1MB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("2MB"));
         // By default a follower holds entries back until the previous ones are flushed. If a
         // snapshot is installed in that time, the held entries make the log worker fail.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-        // Purging works by whole segments.
+        // Only whole segments are purged.
         var segmentBytes = snapshots.segmentBytes();
         RaftServerConfigKeys.Log.setPreallocatedSize(
                 properties, SizeInBytes.valueOf(Math.min(segmentBytes, PREALLOCATED_BYTES)));
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("16MB"));
-        // By default one dead voter keeps the log growing for ever.
+        // By default, one dead voter prevents the log from ever being purged.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
         RaftServerConfigKeys.Log.setPurgePreservationLogNum(
                 properties, snapshots.retainedEntries());
-        // An entry more after a run of commits, which tells the followers at once what is
-        // committed. Without it they hear of it with the next heartbeat: half an election timeout
-        // later, for which a new leader of a partition would have to wait.
+        // Appends an extra entry after commits, which sends the commit index to the followers
+        // immediately. Otherwise they would learn it from the next heartbeat, half an election
+        // timeout later, and a new partition leader would have to wait that long.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, true);
     }
 
@@ -91,7 +93,7 @@ final class RatisProperties {
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
         RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, snapshots.entries());
         RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, RETAINED_SNAPSHOTS);
-        // In chunks: the notification mode can loop in this version.
+        // Send snapshots in chunks, because the notification mode can loop in this Ratis version.
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, true);
     }
 

@@ -36,15 +36,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
-/// Changes of the Raft configuration, one voter at a time, each a compare-and-set on the
-/// configuration that it was judged on (ADR 0005).
+/// Adds and removes quorum voters, one at a time, by changing the Raft configuration. Each change
+/// is a compare-and-set against the configuration that it was validated on (ADR 0005).
 ///
-/// **Threading:** a change runs on a thread of its own, because a handover of leadership blocks.
+/// Each change runs on its own thread, because a leadership transfer blocks.
 final class RatisVoterSet implements VoterSet {
 
     private static final Logger LOG = LoggerFactory.getLogger(RatisVoterSet.class);
 
-    /// How long a change may take before its outcome counts as unknown.
+    /// How long a change may take before its outcome is reported as unknown.
     private static final long CHANGE_TIMEOUT_MS = 60_000;
 
     private static final long POLL_MS = 20;
@@ -58,7 +58,10 @@ final class RatisVoterSet implements VoterSet {
     private final long responseTimeoutMs;
     private final AtomicBoolean isChanging = new AtomicBoolean();
 
-    /// @param responseTimeoutMs a live voter answers within this time; above the heartbeat interval
+    /// Creates the voter set.
+    ///
+    /// @param responseTimeoutMs the time within which a live voter responds; longer than the
+    ///   heartbeat interval
     RatisVoterSet(RatisMetadataLog log, long responseTimeoutMs) {
         this.log = log;
         this.responseTimeoutMs = responseTimeoutMs;
@@ -70,7 +73,7 @@ final class RatisVoterSet implements VoterSet {
             return CompletableFuture.completedFuture(
                     rejected(
                             CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
-                            "another change of the voters is on its way"));
+                            "another voter change is in progress"));
         }
         var future = new CompletableFuture<CommandOutcome>();
         var _ =
@@ -80,7 +83,7 @@ final class RatisVoterSet implements VoterSet {
                                 () -> {
                                     var outcome = executeSafely(command);
                                     isChanging.set(false);
-                                    LOG.info("{}: {}", command, outcome);
+                                    LOG.info("Voter change {} finished: {}", command, outcome);
                                     future.complete(outcome);
                                 });
         return future;
@@ -90,7 +93,7 @@ final class RatisVoterSet implements VoterSet {
         try {
             return execute(command);
         } catch (RuntimeException e) {
-            LOG.warn("a change of the voters failed", e);
+            LOG.warn("Failed to change the quorum's voters", e);
             return new CommandOutcome.Unknown(String.valueOf(e.getMessage()));
         }
     }
@@ -123,12 +126,12 @@ final class RatisVoterSet implements VoterSet {
             } else if (RaftPeerIds.nodeId(peer.getId()) == voter.nodeId()) {
                 return rejected(
                         CommandRejection.Code.VOTER_EXISTS,
-                        "node %d votes with directory %s already"
+                        "node %d is already a voter with directory %s; remove that voter first"
                                 .formatted(voter.nodeId(), RaftPeerIds.directoryId(peer.getId())));
             } else if (peer.getAddress().equals(added.getAddress())) {
                 return rejected(
                         CommandRejection.Code.VOTER_NOT_READY,
-                        "%s is the address of voter %d"
+                        "%s is already the address of voter %d"
                                 .formatted(peer.getAddress(), RaftPeerIds.nodeId(peer.getId())));
             } else {
                 next.add(peer);
@@ -139,10 +142,11 @@ final class RatisVoterSet implements VoterSet {
         if (!awaitListener(endpoint)) {
             return rejected(
                     CommandRejection.Code.VOTER_NOT_READY,
-                    "the new voter does not answer: nothing listens at " + added.getAddress());
+                    "the new voter does not respond: no process is listening at "
+                            + added.getAddress());
         }
         next.add(added);
-        // The new one counts as live: it has to catch up before it votes.
+        // The new voter counts as live, because it must catch up before it votes.
         return checkQuorumRisk(next, added.getId()).orElseGet(() -> reconfigure(current, next));
     }
 
@@ -165,7 +169,7 @@ final class RatisVoterSet implements VoterSet {
         if (next.size() == current.size()) {
             return rejected(
                     CommandRejection.Code.UNKNOWN_VOTER,
-                    "node %d with directory %s is no voter"
+                    "node %d with directory %s is not a voter"
                             .formatted(
                                     RaftPeerIds.nodeId(removed), RaftPeerIds.directoryId(removed)));
         }
@@ -178,15 +182,16 @@ final class RatisVoterSet implements VoterSet {
                     ? notController()
                     : rejected(
                             CommandRejection.Code.QUORUM_AT_RISK,
-                            "no other voter took leadership over from the one to remove");
+                            "the voter to remove is the quorum leader, and no other voter took over"
+                                    + " its leadership");
         }
         return reconfigure(current, next);
     }
 
-    /// Whether enough of the voters-to-be answer. Each has to be heard after the question came: one
-    /// that died a moment ago may have been heard just before.
+    /// Returns a rejection unless a majority of the new voter set is live. Only responses received
+    /// after this call count, because a voter may have died just after its previous one.
     ///
-    /// @param changed not asked whether it is live
+    /// @param changed the voter being added or removed, whose liveness is not checked
     private Optional<CommandOutcome> checkQuorumRisk(List<RaftPeer> next, RaftPeerId changed) {
         var startNs = System.nanoTime();
         while (true) {
@@ -208,7 +213,7 @@ final class RatisVoterSet implements VoterSet {
                 return Optional.of(
                         rejected(
                                 CommandRejection.Code.QUORUM_AT_RISK,
-                                "%d of %d voters would be live after the change"
+                                "only %d of %d voters would be live after the change, which is not a majority"
                                         .formatted(live, next.size())));
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
@@ -222,7 +227,8 @@ final class RatisVoterSet implements VoterSet {
         } catch (ExecutionException e) {
             return toOutcome(e.getCause());
         } catch (TimeoutException e) {
-            return new CommandOutcome.Unknown("the change of the voters takes too long");
+            return new CommandOutcome.Unknown(
+                    "the voter change did not complete within " + CHANGE_TIMEOUT_MS + " ms");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new CommandOutcome.Unknown("interrupted");
@@ -237,15 +243,15 @@ final class RatisVoterSet implements VoterSet {
             case ReconfigurationTimeoutException _ ->
                     rejected(
                             CommandRejection.Code.VOTER_NOT_READY,
-                            "the new voter does not answer, or does not catch up");
+                            "the new voter did not respond or did not catch up in time");
             case ReconfigurationInProgressException _ ->
                     rejected(
                             CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
-                            "another change of the voters is on its way");
+                            "another voter change is in progress");
             case SetConfigurationException _ ->
                     rejected(
                             CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
-                            "the voters changed in the meantime");
+                            "the voters were changed concurrently");
             case null, default -> new CommandOutcome.Unknown(String.valueOf(failure));
         };
     }

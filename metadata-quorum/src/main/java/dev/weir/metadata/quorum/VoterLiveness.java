@@ -8,18 +8,19 @@ import org.apache.ratis.server.RaftServer;
 import java.util.Comparator;
 import java.util.List;
 
-/// The other voters as the leader heard them. Immutable, of one moment.
+/// An immutable snapshot of how long ago each follower last responded to the quorum leader.
 ///
-/// @param contacts who answered how long ago, the most recent first; empty on a node that does not
-///   lead
+/// @param contacts the followers, most recent response first; empty if this node is not the leader
 record VoterLiveness(List<LastContact> contacts) {
 
     VoterLiveness {
         contacts = List.copyOf(contacts);
     }
 
-    /// @param peerId the voter, or one that is about to become one
-    /// @param elapsedMs since its last answer
+    /// The last response from one follower.
+    ///
+    /// @param peerId a voter, or a node that is being added as one
+    /// @param elapsedMs the time since its last response
     record LastContact(RaftPeerId peerId, long elapsedMs) {}
 
     static VoterLiveness of(RaftServer.Division division) {
@@ -39,7 +40,7 @@ record VoterLiveness(List<LastContact> contacts) {
         return contacts.stream().map(LastContact::peerId).toList();
     }
 
-    /// Whether a voter answered within `withinMs`.
+    /// Returns whether a voter has responded within the last `withinMs` milliseconds.
     boolean isLive(RaftPeerId peerId, long withinMs) {
         return contacts.stream()
                 .anyMatch(other -> other.peerId().equals(peerId) && other.elapsedMs() <= withinMs);

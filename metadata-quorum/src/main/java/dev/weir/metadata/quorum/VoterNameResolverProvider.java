@@ -18,24 +18,26 @@ import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
 
-/// Lets voters have hosts that no URL can have, such as `weir_1`: the library's own gRPC, which
-/// connects them, takes its addresses for URLs. All other hosts are looked up as ever.
+/// A gRPC name resolver that lets voters have host names with underscores, such as `weir_1`. The
+/// gRPC in Ratis parses addresses as URIs, which do not allow them. All other hosts use the default
+/// DNS resolver.
 final class VoterNameResolverProvider extends NameResolverProvider {
 
     private static final NameResolverProvider DNS = new DnsNameResolverProvider();
 
-    /// Above that of the usual one, which has the same scheme.
+    /// Higher than the priority of the default DNS resolver, which has the same scheme.
     private static final int PRIORITY = 6;
 
     static {
         NameResolverRegistry.getDefaultRegistry().register(new VoterNameResolverProvider());
-        // It reads the jar, which may have been deleted by the time a sole voter first connects.
+        // Load the registry now. It reads the jar, which may have been deleted by the time a sole
+        // voter first connects.
         var _ = LoadBalancerRegistry.getDefaultRegistry();
     }
 
     private VoterNameResolverProvider() {}
 
-    /// To be called before the library connects; the class's initialiser does it.
+    /// Registers the provider by triggering class initialization. Call it before Ratis connects.
     static void register() {}
 
     @Override
@@ -63,7 +65,7 @@ final class VoterNameResolverProvider extends NameResolverProvider {
                 : DNS.newNameResolver(target, args);
     }
 
-    /// Looks one host up, again whenever a connection ends or fails.
+    /// Resolves one host name, and resolves it again whenever a connection closes or fails.
     private static final class HostResolver extends NameResolver {
 
         private final String host;

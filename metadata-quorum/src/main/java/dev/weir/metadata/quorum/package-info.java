@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The metadata quorum of one node: Apache Ratis behind the [dev.weir.metadata.log.MetadataLog]
-/// port, and the facade that a broker starts.
+/// Runs a node's member of the metadata quorum on an embedded Apache Ratis server.
 ///
-/// With its subpackage, the only one that imports `org.apache.ratis`; what the library does that we
-/// must guard against is in `docs/adr/0005-embedding-ratis.md`. Owns the Raft part of a quorum
-/// directory and the published image. Loggers: everything of the library is under
-/// `org.apache.ratis`; run it at WARN, and `org.apache.ratis.grpc.server.GrpcLogAppender` at ERROR,
-/// which otherwise writes a stack trace for each lost peer. The shaded gRPC logs through
-/// `java.util.logging` under `org.apache.ratis.thirdparty`.
+/// [MetadataQuorum] is the facade that a broker starts. It connects [RatisMetadataLog], the
+/// implementation of [dev.weir.metadata.log.MetadataLog], to the controller, the published image
+/// and the history. This package and its subpackage are the only ones that import
+/// `org.apache.ratis`. `docs/adr/0005-embedding-ratis.md` describes the Ratis behaviour that they
+/// guard against. The package owns the Raft files in the metadata directory and the published
+/// image.
+///
+/// Ratis logs under `org.apache.ratis`, which should be set to WARN. Set
+/// `org.apache.ratis.grpc.server.GrpcLogAppender` to ERROR, because it otherwise logs a stack trace
+/// for each lost peer. The shaded gRPC logs through `java.util.logging` under
+/// `org.apache.ratis.thirdparty`.
 @NullMarked
 package dev.weir.metadata.quorum;
 

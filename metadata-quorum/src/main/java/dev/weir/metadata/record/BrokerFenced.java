@@ -3,13 +3,12 @@ package dev.weir.metadata.record;
 
 import dev.weir.metadata.common.ArgumentChecks;
 
-/// A broker's session ended: it leads nothing and joins no ISR until it is unfenced.
+/// A metadata record that fences a broker whose session has ended. The broker cannot lead
+/// partitions or join an ISR until it is unfenced.
 ///
-/// @param nodeId the broker's node id
-/// @param registrationNumber the registration that is meant; must be the current one
+/// @param registrationNumber must be that of the broker's current registration
 public record BrokerFenced(int nodeId, long registrationNumber) implements MetadataRecord {
 
-    /// Refuses numbers that no broker has.
     public BrokerFenced {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
         ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");

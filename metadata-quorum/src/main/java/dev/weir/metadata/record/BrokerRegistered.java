@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-/// A broker process is known; it replaces the node's former registration and starts out fenced.
-///
-/// @param registration how it presented itself, with its new number
+/// A metadata record that registers a broker process, replacing any previous registration of its
+/// node id. The broker is initially fenced.
 public record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {}

@@ -8,17 +8,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// A broker process as it presented itself. One per start of the process.
+/// The identity, addresses, log directories and supported feature levels of a broker process. Each
+/// start of the process creates a new registration.
 ///
-/// @param nodeId the node's id, fixed by `format`; at least 1
-/// @param incarnation random 128 bits, new at every start of the process
-/// @param registrationNumber given by the controller; rises over all registrations of the cluster
-/// @param clientEndpoint where clients reach it
-/// @param internalEndpoint where other nodes reach it
-/// @param rack failure domain for placement; empty if it has none
-/// @param directories ids of its log directories, the first is the main one; never empty
-/// @param weirVersionMin lowest level of `weir.version` that the build can run
-/// @param weirVersionMax highest level of `weir.version` that the build can run
+/// @param nodeId the node id, assigned by `format`; at least 1
+/// @param incarnation a random id, generated each time the process starts
+/// @param registrationNumber assigned by the controller; increases with every registration in the
+///   cluster, like Kafka's broker epoch
+/// @param clientEndpoint the address for clients
+/// @param internalEndpoint the address for other nodes
+/// @param rack the failure domain for replica placement, if any
+/// @param directories the ids of the log directories, the main directory first; never empty
+/// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
+/// @param weirVersionMax the highest supported level of `weir.version`, inclusive
 public record BrokerRegistration(
         int nodeId,
         UUID incarnation,
@@ -30,13 +32,12 @@ public record BrokerRegistration(
         int weirVersionMin,
         int weirVersionMax) {
 
-    /// Copies the lists and refuses what no broker can be.
     public BrokerRegistration {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
         ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
         directories = ArgumentChecks.distinct(directories, "directories");
         if (directories.isEmpty()) {
-            throw new IllegalArgumentException("a broker without a directory");
+            throw new IllegalArgumentException("a broker must have at least one log directory");
         }
         ArgumentChecks.atLeast(1, weirVersionMin, "weirVersionMin");
         ArgumentChecks.atLeast(weirVersionMin, weirVersionMax, "weirVersionMax");

@@ -3,13 +3,12 @@ package dev.weir.metadata.record;
 
 import dev.weir.metadata.common.ArgumentChecks;
 
-/// A broker is about to stop: it leads nothing more and joins no ISR until it registers again.
+/// A metadata record that marks a broker as being in controlled shutdown. Until it registers again,
+/// the broker gives up its leaderships where possible and cannot join an ISR.
 ///
-/// @param nodeId the broker's node id
-/// @param registrationNumber the registration that is meant; must be the current one
+/// @param registrationNumber must be that of the broker's current registration
 public record BrokerShutdownStarted(int nodeId, long registrationNumber) implements MetadataRecord {
 
-    /// Refuses numbers that no broker has.
     public BrokerShutdownStarted {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
         ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");

@@ -3,13 +3,12 @@ package dev.weir.metadata.record;
 
 import dev.weir.metadata.common.ArgumentChecks;
 
-/// A broker's stream is up: it may lead and join.
+/// A metadata record that unfences a broker whose heartbeat stream is open, so that it can lead
+/// partitions and join ISRs.
 ///
-/// @param nodeId the broker's node id
-/// @param registrationNumber the registration that is meant; must be the current one
+/// @param registrationNumber must be that of the broker's current registration
 public record BrokerUnfenced(int nodeId, long registrationNumber) implements MetadataRecord {
 
-    /// Refuses numbers that no broker has.
     public BrokerUnfenced {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
         ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");

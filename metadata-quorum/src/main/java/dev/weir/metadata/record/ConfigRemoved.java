@@ -4,13 +4,10 @@ package dev.weir.metadata.record;
 import dev.weir.metadata.common.ArgumentChecks;
 import dev.weir.metadata.common.ConfigScope;
 
-/// A scope no longer has a value of its own for a key; the next wider scope counts.
-///
-/// @param scope what it was for
-/// @param key the key's name
+/// A metadata record that removes a dynamic configuration value from a scope, such as a topic, so
+/// that the value of the next wider scope applies.
 public record ConfigRemoved(ConfigScope scope, String key) implements MetadataRecord {
 
-    /// Refuses an empty key.
     public ConfigRemoved {
         ArgumentChecks.notEmpty(key, "key");
     }

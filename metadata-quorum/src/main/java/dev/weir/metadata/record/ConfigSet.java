@@ -4,14 +4,12 @@ package dev.weir.metadata.record;
 import dev.weir.metadata.common.ArgumentChecks;
 import dev.weir.metadata.common.ConfigScope;
 
-/// A configuration value counts from now on.
+/// A metadata record that sets a dynamic configuration value for a scope, such as a topic or the
+/// cluster.
 ///
-/// @param scope what it is for
-/// @param key the key's name
-/// @param value the value in its text form, checked when it was decided
+/// @param value the value as text, already validated by the controller
 public record ConfigSet(ConfigScope scope, String key, String value) implements MetadataRecord {
 
-    /// Refuses an empty key.
     public ConfigSet {
         ArgumentChecks.notEmpty(key, "key");
     }

@@ -5,14 +5,10 @@ import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
-/// A log directory had an I/O error or is not there: nothing in it leads or is acknowledged until
-/// an operator restores it.
-///
-/// @param nodeId the broker's node id
-/// @param directoryId the directory
+/// A metadata record that marks a broker's log directory as failed, because it had an I/O error or
+/// is missing. Its replicas do not lead or acknowledge writes until an operator restores it.
 public record DirectoryFailed(int nodeId, UUID directoryId) implements MetadataRecord {
 
-    /// Refuses a node id that no broker has.
     public DirectoryFailed {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }

@@ -5,13 +5,10 @@ import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
-/// An operator put a failed log directory back into service.
-///
-/// @param nodeId the broker's node id
-/// @param directoryId the directory
+/// A metadata record that returns a broker's failed log directory to service, after an operator has
+/// restored it.
 public record DirectoryRestored(int nodeId, UUID directoryId) implements MetadataRecord {
 
-    /// Refuses a node id that no broker has.
     public DirectoryRestored {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }

@@ -6,31 +6,35 @@ import dev.weir.metadata.common.ArgumentChecks;
 import java.util.List;
 import java.util.Optional;
 
-/// Records that apply together or not at all: one entry of the metadata log.
+/// One entry of the metadata log: a list of records that are applied atomically.
 ///
-/// Every batch names the activation it was decided in and its place there, so that a replica can
-/// tell at apply time whether the image it would change is the one it was decided on (ADR 0005).
+/// Each batch carries the id of the controller activation that created it and a sequence number. A
+/// node uses them to check that it applies the batch to the same image on which the controller
+/// decided (ADR 0005).
 ///
-/// @param activationId the activation in which the batch was decided; at least 1
-/// @param seq place in that activation: 0 for [ControllerActivated] itself, then 1, 2, ...
-/// @param records in the order in which they apply
-/// @param author who asked for it; empty: the cluster decided it by itself
+/// @param activationId the activation that created the batch; at least 1
+/// @param seq the sequence number within the activation: 0 for [ControllerActivated], then 1, 2,
+///   ...
+/// @param records the records, in the order in which they are applied
+/// @param author the requester of the change, or empty if the cluster made it on its own
 public record MetadataBatch(
         long activationId,
         long seq,
         List<MetadataRecord> records,
         Optional<MetadataChangeAuthor> author) {
 
-    /// Bytes of an encoded batch, inclusive. Far below what Ratis takes in one entry.
+    /// The maximum size of an encoded batch, inclusive. It is well below the Ratis limit for one
+    /// entry.
     public static final int MAX_BYTES = 512 * 1024;
 
-    /// Refuses an empty batch and a [ControllerActivated] that is not alone at sequence 0.
+    /// Rejects an empty batch, and a [ControllerActivated] that is not the only record at sequence
+    /// number 0.
     public MetadataBatch {
         ArgumentChecks.atLeast(1, activationId, "activationId");
         ArgumentChecks.atLeast(0, seq, "seq");
         records = List.copyOf(records);
         if (records.isEmpty()) {
-            throw new IllegalArgumentException("a batch without records");
+            throw new IllegalArgumentException("a metadata batch must have at least one record");
         }
         if (seq == 0) {
             var activates =
@@ -38,28 +42,31 @@ public record MetadataBatch(
                             && records.getFirst() instanceof ControllerActivated activated
                             && activated.activationId() == activationId;
             if (!activates) {
-                throw new IllegalArgumentException("seq 0 is for ControllerActivated alone");
+                throw new IllegalArgumentException(
+                        "the batch with seq 0 must contain only the matching ControllerActivated"
+                                + " record");
             }
         } else if (records.stream().anyMatch(ControllerActivated.class::isInstance)) {
-            throw new IllegalArgumentException("ControllerActivated at seq " + seq);
+            throw new IllegalArgumentException(
+                    "ControllerActivated must have seq 0, but has seq " + seq);
         }
     }
 
-    /// A batch that nobody asked for.
+    /// Creates a batch without an author.
     public MetadataBatch(long activationId, long seq, List<MetadataRecord> records) {
         this(activationId, seq, records, Optional.empty());
     }
 
-    /// The batch by which a controller takes over.
+    /// Returns the batch that activates a controller.
     ///
-    /// @param term its Raft term
-    /// @param activationId the last applied activation id + 1
+    /// @param term the controller's Raft term
+    /// @param activationId one more than the last applied activation id
     public static MetadataBatch activation(long term, long activationId) {
         return new MetadataBatch(
                 activationId, 0, List.of(new ControllerActivated(term, activationId)));
     }
 
-    /// Whether this is a [ControllerActivated] batch.
+    /// Returns whether this is a [ControllerActivated] batch.
     public boolean isActivation() {
         return seq == 0;
     }

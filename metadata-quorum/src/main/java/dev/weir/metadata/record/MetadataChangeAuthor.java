@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-/// Who asked for a change, as far as the node that was asked knows.
+/// Identifies the client that requested a metadata change, as seen by the node that received the
+/// request.
 ///
-/// @param principal the name that the caller proved; `anonymous` where nobody has to
-/// @param host where the call came from; empty if that is not known
-/// @param protocol the protocol that was spoken, for example `grpc`
+/// @param principal the authenticated name, or `anonymous` if authentication is not required
+/// @param host the client's host, or an empty string if it is unknown
+/// @param protocol the protocol of the request, for example `grpc`
 public record MetadataChangeAuthor(String principal, String host, String protocol) {
 
     private static final int MAX_LENGTH = 256;
 
-    /// Cuts what is too long: a name must not keep a change from being made.
+    /// Truncates each value to 256 characters, so that a long name cannot make a change fail.
     public MetadataChangeAuthor {
         principal = truncate(principal);
         host = truncate(host);

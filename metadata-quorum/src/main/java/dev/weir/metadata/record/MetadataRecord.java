@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-/// One fact about the cluster, as the metadata log states it.
+/// A single change to the cluster metadata, as stored in the metadata log.
 ///
-/// Replicas only apply records; every decision was made before by the active controller. Each type
-/// has a stable id and a version (see [RecordType][dev.weir.metadata.codec.MetadataRecordType]); a
-/// reader that meets an unknown one halts.
+/// The active controller makes all decisions, and other nodes only apply the records. Each type has
+/// a stable id and a version (see [dev.weir.metadata.codec.MetadataRecordType]). A node that reads
+/// an unknown type or version halts.
 public sealed interface MetadataRecord
         permits ControllerActivated,
                 FeatureLevelSet,

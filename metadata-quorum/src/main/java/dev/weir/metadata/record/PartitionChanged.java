@@ -7,23 +7,25 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// A partition's leadership and membership, whole, as they are from now on; replicas stay.
+/// A metadata record that sets a partition's leader, ISR and ELR. The replica assignment does not
+/// change.
 ///
-/// It states the result and not the difference, so that applying it needs no rule. It applies only
-/// on the partition epoch before its own; anything else is a broken invariant.
+/// It holds the complete new values rather than a difference, so applying it needs no logic. Its
+/// partition epoch must be exactly one more than the current one; anything else is a broken
+/// invariant.
 ///
-/// @param topicId the topic's id
-/// @param partition index within the topic
-/// @param leader the node that leads; empty while nobody may
-/// @param leaderEpoch epoch of that leadership (or of its absence); never falls
-/// @param partitionEpoch the partition's epoch before this record + 1
-/// @param isr in-sync replicas, in the order of the replicas
-/// @param elr eligible leader replicas: hold everything committed, are not in the ISR (KIP-966)
-/// @param recovering dropped from ISR or ELR after an unclean restart, still worth waiting for
-/// @param fsyncUnproven `true` from a change to `durability=fsync` until a leader has reported that
-///   all members are durable to its log end; until then members count as `replicated`
-/// @param uncleanEpoch the last leader epoch that began without a replica that is known to hold
-///   everything committed: records of epochs before it may be gone for good. 0: there was none
+/// @param leader the leader's node id, or empty if the partition is offline
+/// @param leaderEpoch the leader epoch, which also covers periods without a leader; never decreases
+/// @param partitionEpoch the previous partition epoch plus 1
+/// @param isr the in-sync replicas, in replica order
+/// @param elr the eligible leader replicas, which are not in the ISR but have all committed records
+///   (KIP-966)
+/// @param recovering the replicas that were removed from the ISR or ELR after an unclean restart,
+///   and remain election candidates if both become empty
+/// @param fsyncUnproven true from a change to `durability=fsync` until a leader has reported that
+///   all members are durable up to its log end. Until then, they are treated as `replicated`.
+/// @param uncleanEpoch the last leader epoch that began without a replica known to have all
+///   committed records, so that records of earlier epochs may be lost; 0 if there was none
 public record PartitionChanged(
         UUID topicId,
         int partition,
@@ -37,7 +39,7 @@ public record PartitionChanged(
         int uncleanEpoch)
         implements MetadataRecord {
 
-    /// Copies the lists and refuses negative numbers and repeated members.
+    /// Copies the lists, and rejects negative numbers and duplicate members.
     public PartitionChanged {
         ArgumentChecks.atLeast(0, partition, "partition");
         ArgumentChecks.atLeast(0, leaderEpoch, "leaderEpoch");
@@ -48,11 +50,7 @@ public record PartitionChanged(
         recovering = ArgumentChecks.distinct(recovering, "recovering");
     }
 
-    /// The change that leads to `state`.
-    ///
-    /// @param topicId the topic's id
-    /// @param partition index within the topic
-    /// @param state what the partition is from now on
+    /// Returns the record that changes a partition to `state`.
     public static PartitionChanged to(UUID topicId, int partition, PartitionState state) {
         return new PartitionChanged(
                 topicId,

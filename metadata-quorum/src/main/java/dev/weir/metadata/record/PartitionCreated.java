@@ -5,15 +5,13 @@ import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
-/// A partition exists: a topic's next one, so `partition` is the topic's partition count so far.
+/// A metadata record that adds a partition to a topic.
 ///
-/// @param topicId the topic's id
-/// @param partition index within the topic, from 0, without gaps
-/// @param state its replicas and first leader
+/// @param partition the partition index, which must equal the topic's current partition count
+/// @param state the replica assignment and initial leader
 public record PartitionCreated(UUID topicId, int partition, PartitionState state)
         implements MetadataRecord {
 
-    /// Refuses a negative index.
     public PartitionCreated {
         ArgumentChecks.atLeast(0, partition, "partition");
     }

@@ -9,22 +9,25 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// One partition as the metadata knows it. Immutable; a change makes a new value.
+/// A partition's replica assignment, leader, ISR and epochs in the cluster metadata. Immutable.
 ///
 /// **Invariant:** `isr`, `elr` and `recovering` are disjoint subsets of `replicas`, in the order of
-/// `replicas`; a leader is in the ISR; `directories` has one entry per replica.
+/// `replicas`. The leader is in the ISR. `directories` has one entry per replica.
 ///
-/// @param replicas node ids, the preferred leader first; never empty
-/// @param directories the directory that holds each replica, same order (KIP-858)
-/// @param isr in-sync replicas: a record is committed when all of them have it
-/// @param elr eligible leader replicas: not in sync, but with everything committed (KIP-966)
-/// @param recovering dropped from ISR or ELR after an unclean restart; see [PartitionChanged]
-/// @param leader the node that leads; empty while nobody may
-/// @param leaderEpoch rises with every change of leader
-/// @param partitionEpoch rises by one with every change of leadership or membership
+/// @param replicas the node ids, the preferred leader first; never empty
+/// @param directories the log directory of each replica, in the same order (KIP-858)
+/// @param isr the in-sync replicas; a record is committed when all of them have it
+/// @param elr the eligible leader replicas, which are not in sync but have all committed records
+///   (KIP-966)
+/// @param recovering the replicas removed from the ISR or ELR after an unclean restart; see
+///   [PartitionChanged]
+/// @param leader the leader's node id, or empty if the partition is offline
+/// @param leaderEpoch increases with every change of leader
+/// @param partitionEpoch increases by one with every change of leadership or membership
 /// @param fsyncUnproven see [PartitionChanged]
 /// @param uncleanEpoch see [PartitionChanged]; at most the leader epoch
-/// @param deleted what somebody had deleted; changes without the partition epoch
+/// @param deleted the range removed by `DeleteRecords`; changing it does not raise the partition
+///   epoch
 public record PartitionState(
         List<Integer> replicas,
         List<UUID> directories,
@@ -38,10 +41,10 @@ public record PartitionState(
         int uncleanEpoch,
         DeletionBoundary deleted) {
 
-    /// Copies the lists and refuses what breaks the invariant.
+    /// Copies the lists and rejects invalid values.
     public PartitionState {
         if (replicas.isEmpty()) {
-            throw new IllegalArgumentException("a partition without replicas");
+            throw new IllegalArgumentException("a partition must have at least one replica");
         }
         replicas = ArgumentChecks.distinct(replicas, "replicas");
         directories = List.copyOf(directories);
@@ -54,21 +57,26 @@ public record PartitionState(
         ArgumentChecks.atLeast(uncleanEpoch, leaderEpoch, "leaderEpoch");
         if (directories.size() != replicas.size()) {
             throw new IllegalArgumentException(
-                    directories.size() + " directories for " + replicas.size() + " replicas");
+                    "a partition needs one directory per replica, but has "
+                            + directories.size()
+                            + " directories for "
+                            + replicas.size()
+                            + " replicas");
         }
         var members = new ArrayList<>(isr);
         members.addAll(elr);
         members.addAll(recovering);
         ArgumentChecks.distinct(members, "isr, elr and recovering together");
         if (!replicas.containsAll(members)) {
-            throw new IllegalArgumentException("members " + members + " of replicas " + replicas);
+            throw new IllegalArgumentException(
+                    "the members " + members + " are not all among the replicas " + replicas);
         }
         if (leader.isPresent() && !isr.contains(leader.getAsInt())) {
             throw new IllegalArgumentException("leader " + leader + " is not in the ISR " + isr);
         }
     }
 
-    /// A partition that never had a leader that might lack committed records.
+    /// Creates the state of a partition that has never had an unclean election.
     public PartitionState(
             List<Integer> replicas,
             List<UUID> directories,
@@ -94,7 +102,7 @@ public record PartitionState(
                 deleted);
     }
 
-    /// This partition after `change`.
+    /// Returns a copy with `change` applied.
     public PartitionState with(PartitionChanged change) {
         return new PartitionState(
                 replicas,
@@ -110,7 +118,7 @@ public record PartitionState(
                 deleted);
     }
 
-    /// This partition with the replica on `nodeId` in another directory.
+    /// Returns a copy in which the replica on `nodeId` is in another log directory.
     public PartitionState withDirectory(int nodeId, UUID directoryId) {
         var changed = new ArrayList<>(directories);
         changed.set(replicaIndex(nodeId), directoryId);
@@ -128,7 +136,7 @@ public record PartitionState(
                 deleted);
     }
 
-    /// This partition with more records deleted.
+    /// Returns a copy with a new deletion boundary.
     public PartitionState withDeleted(DeletionBoundary next) {
         return new PartitionState(
                 replicas,
@@ -144,12 +152,14 @@ public record PartitionState(
                 next);
     }
 
-    /// The directory of the replica on `nodeId`, which must have one.
+    /// Returns the log directory of the replica on `nodeId`.
+    ///
+    /// @throws IllegalArgumentException if the node has no replica
     public UUID directoryOf(int nodeId) {
         return directories.get(replicaIndex(nodeId));
     }
 
-    /// Whether `nodeId` leads in this state.
+    /// Returns whether `nodeId` is the leader.
     public boolean isLedBy(int nodeId) {
         return leader.isPresent() && leader.getAsInt() == nodeId;
     }
@@ -157,7 +167,8 @@ public record PartitionState(
     private int replicaIndex(int nodeId) {
         var replicaIndex = replicas.indexOf(nodeId);
         if (replicaIndex < 0) {
-            throw new IllegalArgumentException("node " + nodeId + " has no replica: " + replicas);
+            throw new IllegalArgumentException(
+                    "node " + nodeId + " is not among the replicas " + replicas);
         }
         return replicaIndex;
     }

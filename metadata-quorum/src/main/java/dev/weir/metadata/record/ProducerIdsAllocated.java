@@ -3,20 +3,19 @@ package dev.weir.metadata.record;
 
 import dev.weir.metadata.common.ArgumentChecks;
 
-/// A block of producer ids was given out; none of them is given out again.
+/// A metadata record that allocates a block of producer ids, which are never allocated again.
 ///
-/// @param firstProducerId first id of the block
-/// @param count ids in the block
+/// @param firstProducerId the first id, inclusive
+/// @param count the number of ids; at least 1
 public record ProducerIdsAllocated(long firstProducerId, int count) implements MetadataRecord {
 
-    /// Refuses an empty block and ids below 0.
     public ProducerIdsAllocated {
         ArgumentChecks.atLeast(0, firstProducerId, "firstProducerId");
         ArgumentChecks.atLeast(1, count, "count");
         Math.addExact(firstProducerId, count);
     }
 
-    /// Exclusive end of the block.
+    /// Returns the end of the block, exclusive.
     public long nextProducerId() {
         return firstProducerId + count;
     }

@@ -6,19 +6,18 @@ import dev.weir.metadata.common.Endpoint;
 
 import java.util.UUID;
 
-/// A voter of the metadata quorum.
+/// The identity and address of a voter in the metadata quorum.
 ///
-/// @param nodeId its number, at least 1
-/// @param directoryId its metadata directory: a replaced disk is another voter
-/// @param endpoint where the other voters reach it
+/// @param nodeId the node id, at least 1
+/// @param directoryId the id of its metadata directory; a replaced disk is a different voter
+/// @param endpoint the address that other voters connect to
 public record QuorumVoter(int nodeId, UUID directoryId, Endpoint endpoint) {
 
-    /// Refuses a number that no node has.
     public QuorumVoter {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
     }
 
-    /// As configuration names it: `ID@HOST:PORT:DIRECTORY_ID`.
+    /// Returns the voter in the configuration format, `ID@HOST:PORT:DIRECTORY_ID`.
     @Override
     public String toString() {
         return nodeId + "@" + endpoint + ":" + directoryId;

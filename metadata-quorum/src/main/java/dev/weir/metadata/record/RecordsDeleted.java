@@ -6,16 +6,14 @@ import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
-/// Somebody had records of a partition deleted. It leaves epochs alone, and applies only if it is
-/// [beyond][DeletionBoundary#isBeyond] what was deleted before.
+/// A metadata record that deletes a partition's records below an offset, as requested by
+/// `DeleteRecords`. It does not change the epochs, and is valid only if it
+/// [extends][DeletionBoundary#isBeyond] the previous deletion.
 ///
-/// @param topicId the topic's id
-/// @param partition index within the topic
-/// @param deleted all that is deleted from now on
+/// @param deleted the complete deleted range from now on
 public record RecordsDeleted(UUID topicId, int partition, DeletionBoundary deleted)
         implements MetadataRecord {
 
-    /// Refuses a negative index.
     public RecordsDeleted {
         ArgumentChecks.atLeast(0, partition, "partition");
     }

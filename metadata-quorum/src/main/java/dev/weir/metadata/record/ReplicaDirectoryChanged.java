@@ -5,17 +5,16 @@ import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.UUID;
 
-/// A replica lives in another directory of its node. Leaves epochs alone: a replica that lost its
-/// old directory leaves ISR and ELR by a [PartitionChanged] of the same batch.
+/// A metadata record that assigns a replica to another log directory of the same node.
 ///
-/// @param topicId the topic's id
-/// @param partition index within the topic
-/// @param nodeId the node that holds the replica
-/// @param directoryId the directory from now on
+/// It does not change the epochs. A replica whose directory was lost has already left the ISR and
+/// ELR through a [PartitionChanged], written when the node registered.
+///
+/// @param nodeId the node that hosts the replica
+/// @param directoryId the new log directory
 public record ReplicaDirectoryChanged(UUID topicId, int partition, int nodeId, UUID directoryId)
         implements MetadataRecord {
 
-    /// Refuses negative numbers.
     public ReplicaDirectoryChanged {
         ArgumentChecks.atLeast(0, partition, "partition");
         ArgumentChecks.atLeast(1, nodeId, "nodeId");

@@ -5,13 +5,13 @@ import dev.weir.metadata.common.TopicNameValidator;
 
 import java.util.UUID;
 
-/// A topic exists. Its partitions follow in the same batch, as [PartitionCreated] from 0 upwards.
+/// A metadata record that creates a topic. [PartitionCreated] records for its partitions follow in
+/// the same batch, starting at index 0.
 ///
-/// @param topicId random, never used again
-/// @param name the name it is found by until it is deleted
+/// @param topicId a random id that is never reused
 public record TopicCreated(UUID topicId, String name) implements MetadataRecord {
 
-    /// Refuses names that break the rules of [TopicNameValidator].
+    /// Rejects names that [TopicNameValidator] does not accept.
     public TopicCreated {
         var error = TopicNameValidator.validate(name);
         if (error.isPresent()) {

@@ -3,7 +3,6 @@ package dev.weir.metadata.record;
 
 import java.util.UUID;
 
-/// A topic, its partitions and its own configuration are gone; its name is free again.
-///
-/// @param topicId the topic's id
+/// A metadata record that deletes a topic with its partitions and topic-level configuration. The
+/// name can then be reused.
 public record TopicDeleted(UUID topicId) implements MetadataRecord {}

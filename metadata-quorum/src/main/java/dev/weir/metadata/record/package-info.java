@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What the metadata log holds: records, batches of them, and the codec to and from bytes.
+/// The record types of the metadata log and the values that they contain.
 ///
-/// Everything here is immutable. The package sees neither the image nor the controller nor Ratis;
-/// only its codecs see the generated protobuf classes.
+/// Each log entry is a [MetadataBatch] of [MetadataRecord]s. All types are immutable, and their
+/// constructors throw `IllegalArgumentException` for invalid values. The package does not depend on
+/// the image, the controller or Ratis. The codecs, which alone use the generated Protocol Buffers
+/// classes, are in `dev.weir.metadata.codec`.
 @NullMarked
 package dev.weir.metadata.record;
 

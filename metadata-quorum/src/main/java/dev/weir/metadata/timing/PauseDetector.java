@@ -6,8 +6,9 @@ import dev.weir.metadata.timing.core.PauseHistory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Measures the pauses of this process with a daemon thread that wakes twice per second. See
-/// [PauseHistory] for the rules. Pauses affect the whole JVM, so there is one instance.
+/// Detects periods in which this process could not run, such as garbage collection pauses, so that
+/// timeouts can exclude them. A daemon thread wakes twice per second and passes the time to a
+/// [PauseHistory]. Pauses affect the whole JVM, so there is one instance.
 ///
 /// The thread must never log or do other I/O: if it blocked, the process would appear to be paused
 /// and no stall would be detected. Thread-safe.
@@ -31,8 +32,8 @@ public final class PauseDetector {
         return detector;
     }
 
-    /// Returns a monotonic clock in milliseconds that stands still during pauses. Its values must
-    /// not be compared with those of another clock.
+    /// Returns a monotonic time in milliseconds that does not advance during pauses. Its values
+    /// must not be compared with those of another clock.
     public synchronized long runningMs() {
         return history.runningMs(nowMs());
     }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Measures the pauses of this process, so that timeouts can leave them out (ADR 0028).
+/// Contains [PauseDetector], which measures pauses of this process, such as those for garbage
+/// collection, so that timeouts can exclude them (ADR 0028). The calculations are in the subpackage
+/// `core`.
 @NullMarked
 package dev.weir.metadata.timing;
 

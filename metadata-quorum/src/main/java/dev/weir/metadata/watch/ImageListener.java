@@ -4,19 +4,20 @@ package dev.weir.metadata.watch;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 
-/// Someone in this process who follows the metadata.
+/// Receives every change to the cluster metadata on this node.
 ///
-/// **Threading:** all calls come one at a time, in offset order, on the thread that applies
-/// metadata: an implementation only enqueues. A throw halts the node.
+/// Calls are made one at a time, in offset order. The first runs on the subscribing thread and the
+/// rest on the metadata apply thread, so an implementation must only enqueue work. An exception on
+/// the apply thread halts the node.
 public interface ImageListener {
 
-    /// A whole image: the first call, and again when a leader's snapshot replaced the state. Its
-    /// offset is at least that of the last one told.
+    /// Called with a complete image: once on subscription, and again whenever a snapshot replaces
+    /// the state. Its offset is at least that of the previous image.
     void onSnapshot(ClusterImage image);
 
-    /// The next image.
+    /// Called after a batch has been applied.
     ///
-    /// @param image the image after the change
-    /// @param delta what the batch changed
+    /// @param image the image after the batch
+    /// @param delta the changes that the batch made
     void onDelta(ClusterImage image, ImageDelta delta);
 }

@@ -13,16 +13,18 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// The newest image of this node, and everyone who wants to hear of the next.
+/// Holds this node's latest metadata image and notifies listeners, watches and waiters when it
+/// changes.
 ///
-/// **Threading:** the apply thread publishes; everything else may be called by any thread.
+/// Only the apply thread may publish. All other methods are thread-safe.
 ///
-/// **Invariant:** offsets only rise, for every reader and every listener.
+/// **Invariant:** no reader or listener ever sees the offset decrease.
 public final class ImagePublisher implements AutoCloseable {
 
     private volatile ClusterImage image = ClusterImage.EMPTY;
 
-    /// Guards the lists, and makes the first call to a listener come before any other.
+    /// Guards the collections, and ensures that a listener receives its initial image before any
+    /// change.
     private final Object lock = new Object();
 
     private final List<ImageListener> listeners = new ArrayList<>();
@@ -30,14 +32,14 @@ public final class ImagePublisher implements AutoCloseable {
     private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
     private boolean isClosed;
 
-    /// The newest image.
+    /// Returns the latest image.
     public ClusterImage image() {
         return image;
     }
 
-    /// A whole image replaces the current one. Apply thread.
+    /// Replaces the current image with a snapshot. Call it only on the apply thread.
     ///
-    /// @throws IllegalStateException if it is older than the current one
+    /// @throws IllegalStateException if the image is older than the current one
     public void publish(ClusterImage newest) {
         List<Waiter> served;
         synchronized (lock) {
@@ -51,9 +53,9 @@ public final class ImagePublisher implements AutoCloseable {
         served.forEach(waiter -> waiter.future().complete(newest));
     }
 
-    /// The next image. Apply thread.
+    /// Publishes the image that results from one batch. Call it only on the apply thread.
     ///
-    /// @throws IllegalStateException if it is not newer than the current one
+    /// @throws IllegalStateException if the image is not newer than the current one
     public void publish(ClusterImage newest, ImageDelta delta) {
         List<Waiter> served;
         synchronized (lock) {
@@ -67,7 +69,8 @@ public final class ImagePublisher implements AutoCloseable {
         served.forEach(waiter -> waiter.future().complete(newest));
     }
 
-    /// Tells `listener` the newest image, on this thread, and then every change.
+    /// Passes the latest image to `listener` on the calling thread, and subscribes it to all later
+    /// changes.
     public ImageSubscription subscribe(ImageListener listener) {
         synchronized (lock) {
             listener.onSnapshot(image);
@@ -80,10 +83,10 @@ public final class ImagePublisher implements AutoCloseable {
         };
     }
 
-    /// Opens a watch; see [ImageWatch].
+    /// Opens an [ImageWatch].
     ///
-    /// @param fromOffset the last offset that the reader has seen; empty if none
-    /// @param signal told when there is something to poll again; only enqueues
+    /// @param fromOffset the last offset that the reader has seen, if any
+    /// @param signal called when the watch has events to poll again; must not block
     public ImageWatch watch(OptionalLong fromOffset, Runnable signal) {
         var watch = new QueuedImageWatch(fromOffset.orElse(0), signal, this::removeWatch);
         synchronized (lock) {
@@ -103,8 +106,9 @@ public final class ImagePublisher implements AutoCloseable {
         }
     }
 
-    /// Completes with an image at least as new as `offset`: at once if there is one, else on the
-    /// apply thread. Exceptionally with a [CancellationException] on close.
+    /// Returns a stage that completes with an image whose offset is at least `offset`: immediately
+    /// if there is one, and otherwise on the apply thread. It fails with a [CancellationException]
+    /// if the publisher is closed first.
     public CompletionStage<ClusterImage> imageAtLeast(long offset) {
         var future = new CompletableFuture<ClusterImage>();
         synchronized (lock) {
@@ -122,7 +126,7 @@ public final class ImagePublisher implements AutoCloseable {
         return future;
     }
 
-    /// Ends every watch and every wait.
+    /// Ends all watches and cancels all waiters.
     @Override
     public void close() {
         List<Waiter> remaining;
@@ -151,7 +155,10 @@ public final class ImagePublisher implements AutoCloseable {
     private void requireForward(ClusterImage newest, boolean isForward) {
         if (!isForward) {
             throw new IllegalStateException(
-                    "image " + newest.offset() + " published after " + image.offset());
+                    "cannot publish the metadata image at offset "
+                            + newest.offset()
+                            + " after the one at offset "
+                            + image.offset());
         }
     }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.watch;
 
-/// A listener's registration.
+/// A handle for unsubscribing an [ImageListener] from metadata changes.
 public interface ImageSubscription extends AutoCloseable {
 
-    /// Ends it. Idempotent; one call that is already on its way may still arrive.
+    /// Unsubscribes the listener. Idempotent. A call that is already in progress may still be
+    /// delivered.
     @Override
     void close();
 }

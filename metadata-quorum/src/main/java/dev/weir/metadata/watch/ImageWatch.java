@@ -3,13 +3,14 @@ package dev.weir.metadata.watch;
 
 import java.util.Optional;
 
-/// One watcher's queue of [ImageWatchEvent]s, made to stand behind a flow-controlled stream: the
-/// owner polls while the stream takes more, and is signalled when there is something to poll again.
+/// A queue of metadata changes for one reader, designed to feed a flow-controlled stream. The owner
+/// polls while the stream can accept data, and is signalled when the queue becomes non-empty.
 ///
-/// **Threading:** [#poll] by one thread at a time; [#close] by any.
+/// Only one thread at a time may call [#poll]. Any thread may call [#close].
 public interface ImageWatch extends AutoCloseable {
 
-    /// The next event, if there is one now. After [ImageWatchEvent.Dropped] always empty.
+    /// Returns the next event without blocking, or empty if there is none. Always returns empty
+    /// after [ImageWatchEvent.Dropped].
     Optional<ImageWatchEvent> poll();
 
     /// Ends the watch. Idempotent.

@@ -4,28 +4,31 @@ package dev.weir.metadata.watch;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 
-/// What a watcher is told, in this order: one [Snapshot], then [Delta]s with rising offsets (a
-/// further [Snapshot], never an older one, where deltas are missing), at last perhaps [Dropped].
+/// An event delivered by an [ImageWatch]: a full metadata image, an incremental change, or the end
+/// of the watch.
+///
+/// A watch delivers one [Snapshot], then [Delta]s with increasing offsets, and possibly a final
+/// [Dropped]. If deltas are missing, it delivers another [Snapshot], which is never older than the
+/// previous event.
 public sealed interface ImageWatchEvent {
 
-    /// A whole image to begin from.
+    /// A complete image, which replaces the reader's state.
     record Snapshot(ClusterImage image) implements ImageWatchEvent {}
 
-    /// The next change.
+    /// An incremental change.
     ///
-    /// @param image the image after it
-    /// @param delta the change
+    /// @param image the image after the change
     record Delta(ClusterImage image, ImageDelta delta) implements ImageWatchEvent {}
 
-    /// The watch is over; nothing follows.
+    /// The watch has ended. No further events follow.
     record Dropped(DropReason reason) implements ImageWatchEvent {}
 
-    /// Why a watch ended without the watcher's doing.
+    /// The reason why the publisher ended a watch.
     enum DropReason {
-        /// More changes waited than a watcher may leave unread: watch again, from the last offset
-        /// seen.
+        /// The reader fell too far behind. It should open a new watch from the last offset that it
+        /// has seen.
         TOO_SLOW,
-        /// The node stops.
+        /// The node is shutting down.
         CLOSING
     }
 }

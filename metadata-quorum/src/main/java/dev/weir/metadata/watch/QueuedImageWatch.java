@@ -9,10 +9,11 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A bounded queue between the apply thread and one watcher.
+/// An [ImageWatch] that buffers metadata changes in a bounded queue between the apply thread and
+/// one reader.
 ///
-/// **Bound:** [#MAX_EVENTS] changes wait unread. Whoever lets more pile up is dropped: holding
-/// every image since then would cost memory without limit.
+/// A reader that falls more than [#MAX_EVENTS] events behind is dropped, because retaining all of
+/// those images would use unbounded memory.
 final class QueuedImageWatch implements ImageWatch {
 
     static final int MAX_EVENTS = 1_024;
@@ -31,7 +32,7 @@ final class QueuedImageWatch implements ImageWatch {
         this.onClose = onClose;
     }
 
-    /// Begins the watch, or begins it anew, unless the reader has already seen more.
+    /// Replaces all queued events with a snapshot, unless the image is older than `fromOffset`.
     void offerSnapshot(ClusterImage image) {
         if (image.offset() < fromOffset) {
             return;
@@ -51,7 +52,7 @@ final class QueuedImageWatch implements ImageWatch {
         }
     }
 
-    /// Ends the watch from this side. What waits unread is lost, except for the reason.
+    /// Ends the watch, replacing all queued events with the reason.
     void drop(DropReason reason) {
         synchronized (this) {
             if (isClosed) {

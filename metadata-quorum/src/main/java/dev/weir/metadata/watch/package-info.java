@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Tells others about new images: subscribers in the process, and watchers far away.
+/// Publishes new metadata images to their readers.
 ///
-/// Owns the published image; the apply thread alone moves it, and only forward. Sees images and
-/// records; no controller, no log, no Ratis.
+/// [ImagePublisher] holds the latest image, which only the apply thread advances. It calls each
+/// [ImageListener] in this process directly, and queues changes for remote readers in an
+/// [ImageWatch]. The package depends on images and records, but not on the controller, the log or
+/// Ratis.
 @NullMarked
 package dev.weir.metadata.watch;
 

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests which topic names are valid and which are internal.
 class TopicNameValidatorTest {
 
     @ParameterizedTest

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 
+/// Tests the validation, levels and defaults of configuration keys.
 class ConfigKeysTest {
 
     private static final UUID TOPIC = new UUID(1, 2);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests parsing and formatting configuration values with time and size units.
 class ConfigUnitTest {
 
     @ParameterizedTest

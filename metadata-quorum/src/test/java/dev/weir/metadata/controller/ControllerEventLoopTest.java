@@ -42,6 +42,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
+/// Tests the mailbox, deadlines and failure handling of [ControllerEventLoop] on a metadata log
+/// that the test commits manually.
 class ControllerEventLoopTest {
 
     private static final Duration LONG = Duration.ofSeconds(30);
@@ -161,7 +163,7 @@ class ControllerEventLoopTest {
         var future = loop.submit(command("7"), LONG);
 
         assertThat(get(future)).isInstanceOf(CommandOutcome.Unknown.class);
-        assertThat(halts).containsExactly("the controller broke an invariant");
+        assertThat(halts).containsExactly("the controller failed with an internal error");
     }
 
     @Test
@@ -179,7 +181,7 @@ class ControllerEventLoopTest {
         loop.onLeaderReady(TERM, log.image);
         commitUntilIdle();
 
-        // More than a session's time-out of work.
+        // Queue more work than fits in one session timeout.
         var futures = new ArrayList<CompletionStage<CommandOutcome>>();
         for (var i = 0; i < 1_000; i++) {
             futures.add(loop.submit(validateOnlyCommand("7"), LONG));
@@ -257,9 +259,10 @@ class ControllerEventLoopTest {
         commitUntilIdle();
     }
 
-    /// Commits the activation and whatever the controller proposes of its own accord.
+    /// Commits the activation and all batches that the controller proposes on its own.
     private void commitUntilIdle() throws InterruptedException {
-        // The first answer may overtake what the activation lets the controller propose itself.
+        // The first response may arrive before the batches that the controller proposes after
+        // activation.
         commitUntilReplied();
         commitUntilReplied();
     }
@@ -294,7 +297,7 @@ class ControllerEventLoopTest {
         return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
     }
 
-    /// A log in which a batch commits when the test says so.
+    /// A metadata log that commits a batch only when the test calls `commit`.
     private final class ManualCommitLog implements MetadataLog {
 
         private final BlockingQueue<Proposal> proposals = new LinkedBlockingQueue<>();

@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests that [RetryingBrokerProbe] repeats its probe while the broker's port still accepts
+/// connections.
 class RetryingBrokerProbeTest {
 
     private static final Endpoint ENDPOINT = new Endpoint("127.0.0.1", 9402);

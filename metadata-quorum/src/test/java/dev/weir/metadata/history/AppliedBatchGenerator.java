@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// A run of batches as a controller would have them committed: an activation at index 1, then one
-/// feature level a batch, at every second index.
+/// Generates a sequence of applied metadata batches: an activation at index 1, then one feature
+/// level record per batch at every second index.
 public final class AppliedBatchGenerator {
 
     private static final long TERM = 3;
@@ -21,16 +21,16 @@ public final class AppliedBatchGenerator {
     private final List<Applied> applied = new ArrayList<>();
     private ClusterImage image = ClusterImage.EMPTY;
 
-    /// One batch and what it led to.
+    /// A batch together with the resulting image and delta.
     public record Applied(
             long index, long term, byte[] bytes, ClusterImage image, ImageDelta delta) {}
 
-    /// The newest image.
+    /// Returns the latest image.
     public ClusterImage image() {
         return image;
     }
 
-    /// The image as it was at `offset`.
+    /// Returns the image as of `offset`.
     public ClusterImage imageAt(long offset) {
         var found = ClusterImage.EMPTY;
         for (var each : applied) {
@@ -41,7 +41,7 @@ public final class AppliedBatchGenerator {
         return found;
     }
 
-    /// Applies `count` further batches and gives each to `consumer`.
+    /// Applies `count` more batches and passes each to `consumer`.
     public void generate(int count, Consumer<Applied> consumer) {
         for (var i = 0; i < count; i++) {
             consumer.accept(next());

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
+/// Tests image lookups, retention and recovery from corruption in [FileMetadataHistory].
 class FileMetadataHistoryTest {
 
     private static final HistoryRetention GENEROUS = new HistoryRetention(3_600_000, 1L << 30);
@@ -127,7 +128,7 @@ class FileMetadataHistoryTest {
             batches.generate(1, this::append);
         }
 
-        // 200 s passed, a batch a second at every second offset.
+        // 200 s have passed, with one batch per second at every second offset.
         var youngest = batches.image().offset() - 2 * 80;
         assertThat(history.imageAt(youngest)).isInstanceOf(ImageLookupResult.Found.class);
         assertThat(history.earliestOffset()).isGreaterThan(youngest - 2 * 30);

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
+/// Tests formatting, locking and identity checks of a [MetadataDirectory].
 class MetadataDirectoryTest {
 
     private static final DirectoryIdentity IDENTITY =

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests applying batches to a [ClusterImage]: the activation fence, records that contradict the
+/// image, and the resulting deltas.
 class ClusterImageTest {
 
     private static final MetadataRecord ANY_RECORD = new FeatureLevelSet("f", 1);

@@ -15,6 +15,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 
+/// Round-trips random images through [ImageSnapshotCodec] and checks that truncated or corrupt
+/// snapshots are rejected.
 class ImageSnapshotCodecTest {
 
     private static final long SEEDS = 30;
@@ -126,7 +128,8 @@ class ImageSnapshotCodecTest {
                 .isEqualTo("0000000A0A080801100318022001000000071A0515631B1BE3");
     }
 
-    /// Whether the delta names every topic, broker and scope that differs.
+    /// Returns whether the delta lists every topic, broker and configuration scope that differs
+    /// between the images.
     private static boolean deltaCoversChanges(
             ClusterImage before, ClusterImage after, ImageDelta delta) {
         for (var topic : after.topics().all()) {

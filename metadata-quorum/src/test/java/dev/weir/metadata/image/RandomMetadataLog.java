@@ -31,7 +31,8 @@ import java.util.OptionalInt;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
-/// A log of valid batches, activations and stale batches, drawn from a seed.
+/// Generates a seeded random metadata log of activations, valid batches and stale batches, and
+/// tracks the resulting image.
 final class RandomMetadataLog {
 
     record Entry(long term, long index, MetadataBatch batch) {}

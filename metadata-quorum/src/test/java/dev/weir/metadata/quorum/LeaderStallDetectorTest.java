@@ -12,6 +12,7 @@ import dev.weir.metadata.quorum.LeaderStallDetector.Sample;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests when [LeaderStallDetector] considers the quorum leader stalled, using a manual clock.
 class LeaderStallDetectorTest {
 
     private final LeaderStallDetector detector = new LeaderStallDetector();

@@ -7,7 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/// A directory as a killed process would leave it.
+/// Copies the directory of a running node without its lock files, to simulate the state that a
+/// killed process leaves.
 final class LiveDirectoryCopier {
 
     private LiveDirectoryCopier() {}
@@ -35,7 +36,7 @@ final class LiveDirectoryCopier {
         try {
             Files.copy(file, target);
         } catch (NoSuchFileException e) {
-            // The running node removed it in the meantime, as it may.
+            // The running node deleted the file in the meantime.
         }
     }
 }

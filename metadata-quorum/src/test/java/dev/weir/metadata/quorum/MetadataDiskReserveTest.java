@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+/// Tests how [MetadataDiskReserve] creates and releases its ballast file as free space changes.
 class MetadataDiskReserveTest {
 
     private static final long WATERMARK = (1 << 20) + 5;

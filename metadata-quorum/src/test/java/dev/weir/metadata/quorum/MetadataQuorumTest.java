@@ -32,6 +32,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
+/// Tests a single-voter [MetadataQuorum] with real Ratis storage: commands, restarts, history,
+/// watches and broker sessions.
 @Execution(ExecutionMode.CONCURRENT)
 class MetadataQuorumTest {
 
@@ -103,7 +105,7 @@ class MetadataQuorumTest {
 
     @Test
     void historySurvivesKillPurgeAndRestart() throws IOException {
-        // Segments of 16 KiB and snapshots every 20 entries, so that the log really is purged.
+        // Use 16 KiB segments and a snapshot every 20 entries, so that the log is purged.
         var tuning =
                 QuorumConfigFixtures.tuning(
                         new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 16 << 10));
@@ -202,7 +204,7 @@ class MetadataQuorumTest {
 
         node.quorum().stepDown();
         QuorumAwait.until(
-                "active again",
+                "the controller is active again",
                 () ->
                         node.quorum().image().activation().activationId() > activation
                                 && node.quorum().status().isActiveController());
@@ -250,7 +252,8 @@ class MetadataQuorumTest {
         return node;
     }
 
-    /// What a kill would leave: nothing is closed, nothing snapshotted.
+    /// Returns a copy of the directory as a killed process would leave it, without a clean close or
+    /// final snapshot, and stops the node.
     private Path kill(QuorumTestNode node) {
         var copy = temporary.resolve("killed");
         LiveDirectoryCopier.copy(directory, copy);
@@ -262,7 +265,8 @@ class MetadataQuorumTest {
         return node.quorum().image().brokers().broker(QuorumTestNode.NODE).orElseThrow().isFenced();
     }
 
-    /// The image just before the node's own activation, for comparison with one of an earlier life.
+    /// Returns the node's image at the offset of `before`, which excludes the activation after the
+    /// restart.
     private static ClusterImage withoutActivation(QuorumTestNode node, ClusterImage before) {
         return found(node.quorum().history().imageAt(before.offset()));
     }

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
+/// Tests that [MetadataStateMachine] halts the node when the Raft log fails.
 class MetadataStateMachineTest {
 
     private final RecordingHaltCallback halts = new RecordingHaltCallback();

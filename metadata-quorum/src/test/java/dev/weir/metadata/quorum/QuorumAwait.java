@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Bounded waiting.
+/// Waits for conditions and futures in quorum tests, and fails the test after 60 seconds.
 final class QuorumAwait {
 
     private static final long TIMEOUT_S = 60;
@@ -18,7 +18,7 @@ final class QuorumAwait {
         var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new AssertionError("waited in vain until " + description);
+                throw new AssertionError("timed out waiting until: " + description);
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
         }

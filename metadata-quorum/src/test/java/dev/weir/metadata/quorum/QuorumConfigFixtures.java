@@ -15,7 +15,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/// Configurations as servers have them, but for what a test is about. No disk is too full for them.
+/// Builds quorum configurations for tests. They use production settings unless a test overrides
+/// them, and have no minimum of free disk space.
 final class QuorumConfigFixtures {
 
     private static final int ELECTION_TIMEOUT_MS = 800;
@@ -24,7 +25,7 @@ final class QuorumConfigFixtures {
 
     private QuorumConfigFixtures() {}
 
-    /// The gate of a log that is started without images.
+    /// Returns an admission gate for a log that is started without a metadata image.
     static VoterAdmissionGate gate(MetadataDirectory directory, HaltCallback halt) {
         return new VoterAdmissionGate(
                 directory,
@@ -33,14 +34,14 @@ final class QuorumConfigFixtures {
                 halt);
     }
 
-    /// A quorum of one on any loopback port.
+    /// Returns the configuration of a single voter on any free loopback port.
     static QuorumConfig singleVoter(Path directory, int nodeId) {
         return singleVoter(directory, nodeId, 0, new SimpleMeterRegistry());
     }
 
-    /// A quorum of one on a loopback port.
+    /// Returns the configuration of a single voter on a loopback port.
     ///
-    /// @param port 0 for any free one
+    /// @param port the port, or 0 for any free port
     static QuorumConfig singleVoter(Path directory, int nodeId, int port, MeterRegistry meters) {
         return new QuorumConfig(
                 directory,
@@ -67,7 +68,7 @@ final class QuorumConfigFixtures {
                 ELECTION_TIMEOUT_MS, QuorumConfig.SnapshotConfig.DEFAULT, HISTORY, 0, controller);
     }
 
-    /// The same with another tuning.
+    /// Returns a copy of `config` with the given tuning.
     static QuorumConfig with(QuorumConfig.Tuning tuning, QuorumConfig config) {
         return new QuorumConfig(
                 config.directory(),
@@ -79,7 +80,7 @@ final class QuorumConfigFixtures {
                 config.meters());
     }
 
-    /// The same with other voters.
+    /// Returns a copy of `config` with the given voters.
     static QuorumConfig with(List<QuorumConfig.Voter> voters, QuorumConfig config) {
         return new QuorumConfig(
                 config.directory(),
@@ -91,7 +92,7 @@ final class QuorumConfigFixtures {
                 config.meters());
     }
 
-    /// The same for a node that knows its cluster.
+    /// Returns a copy of `config` with the given expected cluster ID.
     static QuorumConfig with(UUID clusterId, QuorumConfig config) {
         return new QuorumConfig(
                 config.directory(),

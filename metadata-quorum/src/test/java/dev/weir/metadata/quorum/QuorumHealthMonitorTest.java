@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
+/// Tests that [QuorumHealthMonitor] takes periodic snapshots, and halts the node when the disk is
+/// nearly full or Ratis stops.
 class QuorumHealthMonitorTest {
 
     private static final long WATERMARK = 1 << 20;
@@ -70,8 +72,10 @@ class QuorumHealthMonitorTest {
             log.propose(RecordingLogListener.bytes("boom"));
 
             QuorumAwait.until(
-                    "halted by the watch",
-                    () -> halts.reasons().stream().anyMatch(r -> r.contains("stopped working")));
+                    "the monitor halts the node",
+                    () ->
+                            halts.reasons().stream()
+                                    .anyMatch(r -> r.contains("stopped unexpectedly")));
             assertThat(monitor).isNotNull();
         }
     }

@@ -24,7 +24,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Every directory and port that a start must refuse, with one line for an operator.
+/// Checks that the quorum fails to start, with a one-line error, on an unusable directory or a port
+/// in use.
 @Execution(ExecutionMode.CONCURRENT)
 class QuorumStartTest {
 
@@ -149,7 +150,7 @@ class QuorumStartTest {
 
         assertThatThrownBy(() -> QuorumTestNode.start(QuorumTestNode.config(directory)))
                 .isInstanceOf(QuorumException.StartFailed.class)
-                .hasMessageContaining(voters + " is damaged");
+                .hasMessageContaining(voters + " is corrupt");
     }
 
     @Test

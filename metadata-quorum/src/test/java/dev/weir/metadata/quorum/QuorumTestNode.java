@@ -21,7 +21,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/// A node of a quorum with a broker that registers and sends heartbeats, all in this process.
+/// An in-process quorum node for tests, optionally with a fake broker that registers and sends
+/// heartbeats.
 final class QuorumTestNode implements AutoCloseable {
 
     static final int NODE = 1;
@@ -44,7 +45,7 @@ final class QuorumTestNode implements AutoCloseable {
         return QuorumConfigFixtures.singleVoter(directory, NODE);
     }
 
-    /// Starts a node and waits until its controller decides.
+    /// Starts a node and waits until its controller is active.
     static QuorumTestNode start(QuorumConfig config) {
         var node = startWithoutController(config);
         QuorumAwait.until("active", () -> node.quorum.status().isActiveController());
@@ -64,8 +65,8 @@ final class QuorumTestNode implements AutoCloseable {
         return halts.reasons();
     }
 
-    /// Registers a broker, whose heartbeats go on until the node closes, and waits until it may
-    /// lead.
+    /// Registers a broker and waits until it is unfenced. The broker sends heartbeats until the
+    /// node is closed.
     QuorumTestNode withBroker() {
         var nodeId = quorum.identity().nodeId();
         var response = committed(new ControllerCommand.GetRegistration(nodeId));
@@ -107,7 +108,9 @@ final class QuorumTestNode implements AutoCloseable {
         heartbeats.shutdownNow();
     }
 
-    /// @return the metadata offset at which the topic exists
+    /// Creates a topic with one partition.
+    ///
+    /// @return the metadata offset from which the topic exists
     long createTopic(String name) {
         return committed(createTopicCommand(name, 1)).metadataOffset();
     }

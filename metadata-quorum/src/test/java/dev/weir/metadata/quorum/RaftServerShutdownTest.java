@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
+/// Tests [RaftServerShutdown] with a server whose `close` hangs or throws.
 class RaftServerShutdownTest {
 
     @Test

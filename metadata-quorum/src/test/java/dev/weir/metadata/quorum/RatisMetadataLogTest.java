@@ -29,6 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
+/// Tests [RatisMetadataLog] as a single voter, with a [RecordingLogListener] as its state machine.
 @Execution(ExecutionMode.CONCURRENT)
 class RatisMetadataLogTest {
 
@@ -99,7 +100,7 @@ class RatisMetadataLogTest {
                                 new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 1 << 20)),
                         config(directory));
         var log = startLeader(config, listener);
-        // Purging works by whole segments, here of 1 MiB.
+        // Ratis purges whole segments, which are 1 MiB here.
         var large = "l".repeat(100 * 1024);
         IntStream.range(0, 60).forEach(i -> proposeAll(log, large));
         QuorumAwait.until("purged", () -> !segmentFiles(directory).contains("log_0-"));
@@ -143,7 +144,7 @@ class RatisMetadataLogTest {
         startLeader(config(directory), new RecordingLogListener());
 
         QuorumAwait.until(
-                "the watch for pauses ended",
+                "the pause monitor thread has stopped",
                 () ->
                         Thread.getAllStackTraces().keySet().stream()
                                 .noneMatch(one -> one.getName().startsWith("JvmPauseMonitor")));
@@ -241,7 +242,8 @@ class RatisMetadataLogTest {
         return stages.stream().map(QuorumAwait::get).toList();
     }
 
-    /// What a kill would leave: nothing is closed, nothing snapshotted.
+    /// Returns a copy of the directory as a killed process would leave it, without a clean close or
+    /// final snapshot.
     private Path copyWhileRunning() {
         var copy = temporary.resolve("copy");
         LiveDirectoryCopier.copy(directory, copy);
@@ -254,7 +256,8 @@ class RatisMetadataLogTest {
                 .toList();
     }
 
-    /// Whole ones: a copy that was made while another was being written has that as `.tmp`.
+    /// Returns the complete snapshot files. A snapshot that was being written during the copy ends
+    /// in `.tmp`.
     private static List<String> snapshotFiles(Path directory) {
         return filesUnder(directory, "snapshot.").stream()
                 .filter(name -> !name.endsWith(".md5") && !name.endsWith(".tmp"))

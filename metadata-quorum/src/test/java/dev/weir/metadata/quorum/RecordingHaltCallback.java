@@ -6,7 +6,7 @@ import dev.weir.metadata.HaltCallback;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Where a test sees that the process would have ended.
+/// A [HaltCallback] that records the reasons instead of halting the process.
 final class RecordingHaltCallback implements HaltCallback {
 
     private final List<String> reasons = new CopyOnWriteArrayList<>();

@@ -12,7 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A state that is the list of applied texts; texts that begin with `x` are refused.
+/// A test state machine that records the applied entries as strings. It skips entries that start
+/// with `x` and throws on the entry `boom`.
 final class RecordingLogListener implements MetadataLogListener {
 
     private final List<String> texts = new ArrayList<>();

@@ -18,7 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Three real voters, one of which runs on a restored or cloned disk (ADR 0024).
+/// Tests a quorum of three real voters, one of which runs on a restored or cloned disk (ADR 0024).
 class StaleVoterTest {
 
     private static final QuorumConfig.Tuning TUNING =
@@ -51,13 +51,13 @@ class StaleVoterTest {
 
         var stale = cluster.start(1).quorum();
         var behind = cluster.start(3).quorum();
-        QuorumAwait.until("the stale disk is recognized", stale::isStale);
+        QuorumAwait.until("the stale disk is detected", stale::isStale);
         assertThat(stale.admissionBlocker().orElseThrow()).contains("stale", "node 2");
         assertThat(behind.leaderHint()).isEmpty();
 
-        // The finding survives a restart.
+        // The voter is still marked stale after a restart.
         var file = new VoterStateFile(cluster.directory(1));
-        QuorumAwait.until("the finding is persisted", () -> file.read().isStale());
+        QuorumAwait.until("the stale flag is persisted", () -> file.read().isStale());
         cluster.stop(1);
         var restarted = cluster.start(1).quorum();
         assertThat(restarted.isStale()).isTrue();
@@ -103,7 +103,8 @@ class StaleVoterTest {
         restore(first, 1);
         restore(second, 2);
 
-        // Node 3 first, because two old copies that do not hear from it cannot know.
+        // Start node 3 first: without it, the two restored voters cannot detect that they are
+        // stale.
         cluster.start(3);
         cluster.start(1);
         cluster.start(2);
@@ -126,7 +127,9 @@ class StaleVoterTest {
                         QuorumConfigFixtures.with(
                                 TUNING, QuorumConfigFixtures.with(original.voters(), elsewhere)))) {
             long term = clone.quorum().status().term();
-            QuorumAwait.until("it has called", () -> clone.quorum().admissionBlocker().isPresent());
+            QuorumAwait.until(
+                    "the clone has contacted the other voters",
+                    () -> clone.quorum().admissionBlocker().isPresent());
             cluster.stop(nodeId);
             cluster.alter("2");
             cluster.start(nodeId);
@@ -158,10 +161,14 @@ class StaleVoterTest {
         }
 
         var diverged = cluster.start(2);
-        QuorumAwait.until("both voters differ", () -> diverged.quorum().divergences().size() == 2);
+        QuorumAwait.until(
+                "node 2 has diverged from both other voters",
+                () -> diverged.quorum().divergences().size() == 2);
         var file = new VoterStateFile(cluster.directory(1));
-        QuorumAwait.until("node 1 has persisted it", () -> !file.read().divergences().isEmpty());
-        QuorumAwait.until("it keeps its own history", () -> VoterCluster.hasApplied(diverged, "2"));
+        QuorumAwait.until(
+                "node 1 has persisted the divergence", () -> !file.read().divergences().isEmpty());
+        QuorumAwait.until(
+                "node 2 has applied its own history", () -> VoterCluster.hasApplied(diverged, "2"));
 
         cluster.stop(2);
         cluster.stop(1);
@@ -219,7 +226,9 @@ class StaleVoterTest {
                 QuorumTestNode.startWithoutController(
                         QuorumConfigFixtures.with(cluster.config(nodeId).voters(), alone))) {
             var quorum = duplicate.quorum();
-            QuorumAwait.until("the duplicate knows", () -> quorum.duplicateBlocker().isPresent());
+            QuorumAwait.until(
+                    "the duplicate has detected the original",
+                    () -> quorum.duplicateBlocker().isPresent());
             assertThat(quorum.admissionBlocker().orElseThrow())
                     .contains(
                             "node.id=" + nodeId + " is in use",
@@ -228,7 +237,9 @@ class StaleVoterTest {
             assertThat(original.isStale()).isFalse();
 
             cluster.stop(nodeId);
-            QuorumAwait.until("it is a replacement", () -> quorum.duplicateBlocker().isEmpty());
+            QuorumAwait.until(
+                    "the duplicate counts as a replacement",
+                    () -> quorum.duplicateBlocker().isEmpty());
         }
     }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 
-/// Three voters in one process: elections, failover, and a voter that needs a snapshot.
+/// Tests elections, failover and catching up from a snapshot, with three voters in one process.
 class ThreeVotersTest {
 
     private static final int VOTERS = 3;
@@ -84,8 +84,8 @@ class ThreeVotersTest {
     void transfersLeadershipToAnotherVoter() {
         var first = cluster.leader();
 
-        // It says when nobody took it in time.
-        QuorumAwait.until("another one takes it", first.quorum()::transferLeadership);
+        // The transfer returns false if no other voter took over in time, so retry it.
+        QuorumAwait.until("another voter takes over", first.quorum()::transferLeadership);
 
         assertThat(cluster.leader()).isNotSameAs(first);
         cluster.alter("1");

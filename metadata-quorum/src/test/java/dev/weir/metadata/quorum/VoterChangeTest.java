@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Who votes changes while the quorum runs.
+/// Tests adding and removing voters while the quorum is running.
 class VoterChangeTest {
 
     private static final QuorumConfig.Tuning TUNING =
@@ -72,7 +72,7 @@ class VoterChangeTest {
         assertThat(change(new AddVoter(replacement))).contains(replacement).hasSize(3);
 
         QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(waiting, "60"));
-        QuorumAwait.until("it knows that it is a voter", waiting.quorum()::isVoter);
+        QuorumAwait.until("the replacement is a voter", waiting.quorum()::isVoter);
         cluster.stop(1);
         cluster.alter("61");
         cluster.stop(3);
@@ -113,7 +113,8 @@ class VoterChangeTest {
                 () -> diskResponds.completeOnTimeout(true, 1, TimeUnit.SECONDS));
         try {
             var slow = cluster.start(3);
-            QuorumAwait.until("a leader", () -> slow.quorum().leaderHint().isPresent());
+            QuorumAwait.until(
+                    "the follower has a leader", () -> slow.quorum().leaderHint().isPresent());
             var changes = new AtomicInteger();
             QuorumAwait.until(
                     "the follower is sent a snapshot",
@@ -194,7 +195,7 @@ class VoterChangeTest {
         var live = cluster.voter(followers.getLast());
 
         QuorumAwait.until(
-                "the leader misses the one that stopped",
+                "the leader detects the stopped voter",
                 () ->
                         rejectionCode(new RemoveVoter(live.nodeId(), live.directoryId()))
                                 == Code.QUORUM_AT_RISK);
@@ -230,7 +231,8 @@ class VoterChangeTest {
         assertThat(cluster.leader().quorum().status().voters()).hasSize(3);
     }
 
-    /// As an operator would: again while the leader has not heard of a live voter for a moment.
+    /// Applies a voter change, retrying as an operator would when the leader briefly has no contact
+    /// with a live voter.
     private List<QuorumVoter> change(VoterCommand command) {
         var changed = new AtomicReference<List<QuorumVoter>>(List.of());
         var wasUnknown = new AtomicBoolean();

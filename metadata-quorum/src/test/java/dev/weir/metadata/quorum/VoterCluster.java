@@ -26,10 +26,11 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Voters in this process, each on its own directory and port.
+/// A quorum of voters in the test's process, each with its own directory and port.
 final class VoterCluster implements AutoCloseable {
 
-    /// Where the search for free ports goes on: what is free may be another node's in a moment.
+    /// The position of the search for free ports. It only advances, because a port that is free now
+    /// may already be assigned to another node.
     private static final AtomicInteger NEXT_PORT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
 
@@ -56,7 +57,8 @@ final class VoterCluster implements AutoCloseable {
         return this;
     }
 
-    /// Gives a node an empty directory under a new identity; its port stays.
+    /// Formats a node's directory with a new directory ID. A node that existed before keeps its
+    /// port.
     QuorumVoter format(int nodeId) {
         var identity = MetadataQuorum.format(directory(nodeId), clusterId, nodeId);
         var before = voters.get(nodeId);
@@ -67,7 +69,7 @@ final class VoterCluster implements AutoCloseable {
         return voter;
     }
 
-    /// Every configuration names it from now on.
+    /// Adds `voter` to the configured voters of every node that starts from now on.
     void addToConfig(QuorumVoter voter) {
         configured.add(
                 new QuorumConfig.Voter(
@@ -105,7 +107,7 @@ final class VoterCluster implements AutoCloseable {
         }
     }
 
-    /// The node's disk is gone.
+    /// Deletes the node's directory, as if its disk were lost.
     void wipe(int nodeId) throws IOException {
         try (var files = Files.walk(directory(nodeId))) {
             for (var file : files.toList().reversed()) {
@@ -118,11 +120,11 @@ final class VoterCluster implements AutoCloseable {
         return running;
     }
 
-    /// Waits for one whose controller decides.
+    /// Waits for an active controller and returns its node.
     QuorumTestNode leader() {
         var found = new ArrayList<QuorumTestNode>();
         QuorumAwait.until(
-                "a controller decides",
+                "a controller is active",
                 () ->
                         running.values().stream()
                                 .filter(node -> node.quorum().status().isActiveController())
@@ -132,7 +134,8 @@ final class VoterCluster implements AutoCloseable {
         return found.getFirst();
     }
 
-    /// Asks whoever leads until one decides; a change may be made twice.
+    /// Submits `command` to the current leader until it is committed or rejected. The command may
+    /// be applied twice.
     CommandOutcome decide(ControllerCommand command) {
         var outcome = leader().submit(command);
         while (outcome instanceof CommandOutcome.NotController
@@ -142,7 +145,7 @@ final class VoterCluster implements AutoCloseable {
         return outcome;
     }
 
-    /// Makes a change that [#hasApplied] looks for.
+    /// Commits a configuration change that [#hasApplied] can detect.
     void alter(String value) {
         var command =
                 new ControllerCommand.AlterConfigs(
@@ -160,15 +163,16 @@ final class VoterCluster implements AutoCloseable {
         return directory.resolve("node-" + nodeId);
     }
 
-    /// A port that is free now, never the same one twice. Below the ranges that the system gives to
-    /// outgoing connections, and a quorum to itself: they could take it before a node does.
+    /// Returns a currently free port that was not returned before. It is below the ephemeral range
+    /// and the range from which a quorum picks its own port, so that neither can take it before the
+    /// node binds it.
     static int freePort() {
         while (true) {
             int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
             try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException _) {
-                // Taken: try the next one.
+                // The port is in use; try the next one.
             }
         }
     }

@@ -22,6 +22,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeSet;
 
+/// Checks the encoding of metadata records against golden bytes, and that malformed batches are
+/// rejected.
 class MetadataBatchFormatTest {
 
     private static final MetadataBatch EVERYTHING =

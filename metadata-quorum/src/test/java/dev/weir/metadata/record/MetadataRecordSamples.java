@@ -10,7 +10,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// One record of each type, with values that differ from field to field.
+/// Sample metadata records of every type. The fields have distinct values, so that tests detect
+/// swapped fields.
 public final class MetadataRecordSamples {
 
     public static final UUID TOPIC = new UUID(0x1111, 0x2222);
@@ -47,7 +48,8 @@ public final class MetadataRecordSamples {
                 2);
     }
 
-    /// Every record type but [ControllerActivated], which is never in a batch with others.
+    /// Returns samples of every record type except [ControllerActivated], which is always alone in
+    /// its batch.
     public static List<MetadataRecord> records() {
         return List.of(
                 new FeatureLevelSet("weir.version", 1),

@@ -18,6 +18,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests how [ImagePublisher] delivers snapshots and deltas to listeners and watches.
 class ImagePublisherTest {
 
     private final AppliedBatchGenerator batches = new AppliedBatchGenerator();

@@ -36,44 +36,49 @@ import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// The controller of the node that leads the quorum: decides against its pending image, proposes
-/// batches, and answers callers once those have applied (ADR 0005).
+/// The state machine of the cluster controller, which is active on the quorum leader. Turns
+/// commands into batches of metadata records, proposes them to the quorum, and responds once they
+/// are applied (ADR 0005).
+///
+/// Commands are checked against the pending image: the applied metadata plus the proposals in
+/// flight. A new leader first commits an activation record, and makes no decisions until that is
+/// applied.
 ///
 /// ```
 ///              BecameLeader                 own ControllerActivated applied
 ///   Standby ─────────────────▶ Activating ───────────────────────────────▶ Active
 ///      ▲                           ▲                                         │
-///      │ LostLeadership            └─ Renounced ◀─ proposal refused, failed, ┘
-///      └──── from every state          (waits)     skipped: pending image dropped
+///      │ LostLeadership            └── Waiting ◀── proposal failed or was ───┘
+///      └──── from every state                      skipped: pending image dropped
 /// ```
 ///
-/// **Threading:** none of its own; one event at a time, all state is owned by the caller.
+/// Not thread-safe: the caller passes one event at a time.
 ///
-/// **Bound:** proposals in flight and commands that wait have maxima in [ControllerSettings];
-/// beyond them commands are refused as [Code#BUSY].
+/// [ControllerSettings] limits the proposals in flight and the waiting commands. Further commands
+/// are rejected with [Code#BUSY].
 public final class ActiveController {
 
-    /// What the node is in the quorum's eyes.
+    /// The controller's lifecycle state.
     private sealed interface Phase {
 
-        /// Another node leads, or none.
+        /// This node is not the quorum leader.
         record Standby() implements Phase {}
 
-        /// The activation is proposed. Nothing is decided.
+        /// The activation record is proposed but not yet applied. Commands are queued.
         record Activating(long term, long activationId) implements Phase {}
 
-        /// The activation applied here, and nothing went wrong since.
+        /// The activation record is applied, and no proposal has failed since.
         record Active(long term, PendingProposals pending) implements Phase {}
 
-        /// An activation was given up; the next one is due.
+        /// An activation was abandoned. The next one starts at `untilMs`.
         record Waiting(long term, long untilMs) implements Phase {}
     }
 
-    /// Nothing was decided. Who leads is known to the shell, which adds it.
+    /// The outcome of a command that had no effect. The event loop adds the leader hint.
     private static final CommandOutcome NOT_CONTROLLER = new NotController(OptionalInt.empty());
 
     private static final CommandOutcome LEADERSHIP_LOST =
-            new Unknown("leadership was lost while it was on its way");
+            new Unknown("the controller lost leadership while the change was being committed");
 
     private final ControllerSettings settings;
     private final ConfigValidator configValidator;
@@ -88,15 +93,15 @@ public final class ActiveController {
     private Phase phase = new Phase.Standby();
     private ClusterImage applied = ClusterImage.EMPTY;
 
-    /// Whether something happened that any partition may have to follow.
+    /// Whether something changed that may require an update of any partition.
     private boolean isMaintenanceDue;
 
-    /// Partitions that changed, and nothing else did: only they may have to follow. With many
-    /// partitions a look at all of them for each change is most of what a controller does.
+    /// The partitions to reconcile when only individual partitions have changed. In a large
+    /// cluster, checking all partitions after each change would dominate the controller's work.
     private final TreeSet<TopicIdPartition> changedPartitions = new TreeSet<>();
 
-    /// @param settings times and limits
-    /// @param configValidator the keys that exist
+    /// @param settings the controller's timeouts and limits
+    /// @param configValidator validates configuration changes
     public ActiveController(ControllerSettings settings, ConfigValidator configValidator) {
         this.settings = settings;
         this.configValidator = configValidator;
@@ -104,11 +109,10 @@ public final class ActiveController {
         guard = new DuplicateRegistrationGuard(settings);
     }
 
-    /// Reacts to one event.
+    /// Processes one event.
     ///
-    /// @param event what happened
-    /// @param nowMs monotonic time in milliseconds; never falls
-    /// @return what to do, in order
+    /// @param nowMs the monotonic time in milliseconds; must never decrease
+    /// @return the effects to execute, in order
     public List<ControllerEffect> handle(ControllerEvent event, long nowMs) {
         var effects = new ArrayList<ControllerEffect>();
         switch (event) {
@@ -143,7 +147,7 @@ public final class ActiveController {
         return effects;
     }
 
-    /// Whether decisions are being made: an own activation has applied and was not given up.
+    /// Returns whether this controller's activation is applied and has not been abandoned.
     public boolean isActive() {
         return phase instanceof Phase.Active;
     }
@@ -160,23 +164,23 @@ public final class ActiveController {
         return sessions.toleratedWorkMs(nodeId);
     }
 
-    /// Whether time brings nothing: another node leads, or none.
+    /// Returns whether this node is not the quorum leader, and so needs no ticks.
     public boolean isStandby() {
         return phase instanceof Phase.Standby;
     }
 
     private void onBecameLeader(
             long term, ClusterImage image, long nowMs, List<ControllerEffect> effects) {
-        abortActivation("leads again", effects);
+        abortActivation("it became the quorum leader in a new term", effects);
         applied = image;
-        // The shell tells of every open stream again; those that were heard before may be gone.
+        // The event loop reports every open stream again. Streams from before may have closed.
         sessions.clear();
         sessions.start(nowMs);
         activate(term, effects);
     }
 
     private void onLostLeadership(List<ControllerEffect> effects) {
-        abortActivation("lost leadership", effects);
+        abortActivation("it lost leadership of the quorum", effects);
         phase = new Phase.Standby();
         sessions.clear();
         logEnds.clear();
@@ -191,8 +195,8 @@ public final class ActiveController {
         effects.add(new Propose(term, batch, MetadataBatchCodec.encode(batch)));
     }
 
-    /// Gives up the activation. Callers whose proposals are on their way cannot be told what became
-    /// of them; those who only wait have changed nothing.
+    /// Abandons the activation. Commands with a proposal in flight get an unknown outcome. The
+    /// others had no effect and get `NotController`.
     private void abortActivation(String reason, List<ControllerEffect> effects) {
         if (phase instanceof Phase.Active(_, var pending)) {
             pending.proposerIds().forEach(id -> effects.add(new Reply(id, LEADERSHIP_LOST)));
@@ -250,7 +254,7 @@ public final class ActiveController {
             long term, EntryApplied entry, long nowMs, List<ControllerEffect> effects) {
         switch (entry.result()) {
             case Skipped(var reason) ->
-                    renounce(term, "activation skipped: " + reason, nowMs, effects);
+                    renounce(term, "its activation record was skipped: " + reason, nowMs, effects);
             case Applied(var image, _) -> {
                 phase = new Phase.Active(term, new PendingProposals(image, settings));
                 effects.add(new Activated(term, entry.batch().activationId()));
@@ -272,7 +276,7 @@ public final class ActiveController {
         var isOurs = entry.term() == term && entry.batch().activationId() == pending.activationId();
         switch (entry.result()) {
             case Skipped(var reason) when isOurs && !entry.batch().isActivation() ->
-                    renounce(term, "proposal skipped: " + reason, nowMs, effects);
+                    renounce(term, "a proposal was skipped: " + reason, nowMs, effects);
             case Skipped _ -> {}
             case Applied _ when isOurs -> {
                 pending.onApplied(entry.batch().seq())
@@ -284,7 +288,8 @@ public final class ActiveController {
                                                         reply.outcome(entry.index()))));
                 decideWaiting(effects);
             }
-            case Applied _ -> renounce(term, "another activation applied", nowMs, effects);
+            case Applied _ ->
+                    renounce(term, "another controller activation was applied", nowMs, effects);
         }
     }
 
@@ -293,11 +298,15 @@ public final class ActiveController {
         switch (phase) {
             case Phase.Activating(var term, var activationId)
                     when failed.activationId() == activationId && failed.seq() == 0 ->
-                    renounce(term, "activation failed: " + failed.reason(), nowMs, effects);
+                    renounce(
+                            term,
+                            "its activation record could not be committed: " + failed.reason(),
+                            nowMs,
+                            effects);
             case Phase.Active(var term, var pending)
                     when failed.activationId() == pending.activationId()
                             && pending.isInFlight(failed.seq()) ->
-                    renounce(term, "proposal failed: " + failed.reason(), nowMs, effects);
+                    renounce(term, "a proposal failed: " + failed.reason(), nowMs, effects);
             case Phase.Standby _, Phase.Activating _, Phase.Active _, Phase.Waiting _ -> {}
         }
     }
@@ -353,7 +362,8 @@ public final class ActiveController {
             waiting.add(command);
         } else {
             var rejection =
-                    new CommandRejection(Code.BUSY, "too many commands wait for the controller");
+                    new CommandRejection(
+                            Code.BUSY, "too many commands are waiting for the controller");
             effects.add(new Reply(command.commandId(), new Rejected(rejection, applied.offset())));
         }
     }
@@ -395,7 +405,7 @@ public final class ActiveController {
                     case ControllerCommand.ReportFaultyReplicas report ->
                             isMaintenanceDue |= faults.put(report);
                     default -> {
-                        // It changed nothing.
+                        // Other commands without records change no state.
                     }
                 }
                 reply(id, new PendingProposals.DeferredReply.Commit(id, result), pending, effects);
@@ -407,9 +417,10 @@ public final class ActiveController {
                     var rejection =
                             new CommandRejection(
                                     Code.LIMIT_EXCEEDED,
-                                    "the change takes "
+                                    "the change needs "
                                             + encoded.length
-                                            + " bytes, more than one batch holds");
+                                            + " bytes, which exceeds the maximum size of a metadata"
+                                            + " batch");
                     reply(
                             id,
                             new PendingProposals.DeferredReply.Reject(id, rejection),
@@ -427,8 +438,8 @@ public final class ActiveController {
         }
     }
 
-    /// An answer that proposes nothing rests on the pending image all the same: it waits for what
-    /// is in flight.
+    /// Responds to a command that proposes no records. The response is based on the pending image,
+    /// so it waits for the proposals in flight.
     private void reply(
             long commandId,
             PendingProposals.DeferredReply reply,
@@ -450,7 +461,8 @@ public final class ActiveController {
         isMaintenanceDue |= unconfirmedLeaders.hasPending();
     }
 
-    /// Proposes what the controller decides by itself, as long as there is something and room.
+    /// Proposes the controller's own changes, such as fencing and elections, while any are due and
+    /// the limits on proposals allow.
     private void runMaintenance(List<ControllerEffect> effects) {
         while ((isMaintenanceDue || !changedPartitions.isEmpty())
                 && phase instanceof Phase.Active(var term, var pending)
@@ -474,7 +486,7 @@ public final class ActiveController {
         }
     }
 
-    /// Proposes what nobody waits for.
+    /// Proposes records that do not belong to a command.
     private static void propose(
             List<MetadataRecord> records,
             long term,
@@ -487,7 +499,10 @@ public final class ActiveController {
         var encoded = MetadataBatchCodec.encode(batch);
         if (encoded.length > MetadataBatch.MAX_BYTES) {
             throw new IllegalStateException(
-                    records.size() + " records of upkeep take " + encoded.length + " bytes");
+                    records.size()
+                            + " maintenance records need "
+                            + encoded.length
+                            + " bytes, which exceeds the maximum size of a metadata batch");
         }
         pending.propose(batch, encoded.length);
         effects.add(new Propose(term, batch, encoded));
@@ -505,7 +520,7 @@ public final class ActiveController {
                 configValidator);
     }
 
-    /// The newest image that this node knows: the pending one while it decides.
+    /// Returns the pending image while the controller is active, and otherwise the applied image.
     private ClusterImage latestImage() {
         return phase instanceof Phase.Active(_, var pending) ? pending.image() : applied;
     }

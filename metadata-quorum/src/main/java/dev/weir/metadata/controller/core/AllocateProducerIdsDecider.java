@@ -6,10 +6,11 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 
 import java.util.List;
 
-/// Decides [AllocateProducerIds]: the next block. One that is lost with its broker stays unused.
+/// Handles the [AllocateProducerIds] command by assigning the next block of producer ids to a
+/// broker. Ids that a broker has not used when it stops are never reused.
 final class AllocateProducerIdsDecider {
 
-    /// Ids in one block.
+    /// The number of producer ids in a block.
     static final int BLOCK_SIZE = 1_000;
 
     private AllocateProducerIdsDecider() {}

@@ -26,12 +26,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/// Decides [AlterConfigs], with what a new value does to partitions in the same batch.
+/// Handles the [AlterConfigs] command. Validates the changes and produces the configuration
+/// records, together with any resulting partition changes in the same batch.
 ///
-/// - `min.insync.replicas`: where the ISR then has min(new value, replicas) members, the ELR is
-///   emptied: it only counts below the minimum.
-/// - `durability` to `fsync`: members count as before until a leader has proven that they are
-///   durable to its log end. To `replicated`: at once.
+/// - When `min.insync.replicas` changes, the ELR is cleared for each partition whose ISR meets the
+///   new minimum, because the ELR applies only below the minimum.
+/// - When `durability` changes to `fsync`, members count as before until a leader has confirmed
+///   that they have flushed up to its log end. A change to `replicated` applies immediately.
 ///
 /// The first group configuration also raises the feature level, which every registered node must
 /// support. Until then, nodes can still be downgraded.
@@ -49,7 +50,8 @@ final class AlterConfigsDecider {
                             .orElseGet(
                                     () ->
                                             ControllerDecision.reject(
-                                                    Code.UNKNOWN_TOPIC, "there is no such topic"));
+                                                    Code.UNKNOWN_TOPIC,
+                                                    "the topic does not exist"));
             case ConfigTarget.OfScope target -> decide(command, target.scope(), context);
         };
     }
@@ -120,7 +122,8 @@ final class AlterConfigsDecider {
         };
     }
 
-    /// What is wrong with the changes; removing a key needs only that the key exists.
+    /// Returns why the changes are invalid, or empty if they are valid. Removing a key requires
+    /// only that the key exists.
     static Optional<String> validate(
             ConfigScope scope,
             SortedMap<String, Optional<String>> changes,
@@ -150,10 +153,15 @@ final class AlterConfigsDecider {
                 ? Optional.empty()
                 : context.configValidator()
                         .validate(scope, key, "")
-                        .or(() -> Optional.of("a key that is to be removed does not exist"));
+                        .or(
+                                () ->
+                                        Optional.of(
+                                                "cannot remove a configuration key that does not"
+                                                        + " exist"));
     }
 
-    /// Records for the changes that change something, and for what follows from them.
+    /// Returns the records for the values that actually change, followed by the resulting partition
+    /// changes.
     static List<MetadataRecord> records(
             ConfigScope scope,
             SortedMap<String, Optional<String>> changes,

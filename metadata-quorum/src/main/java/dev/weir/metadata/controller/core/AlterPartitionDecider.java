@@ -12,8 +12,9 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.List;
 import java.util.Optional;
 
-/// Decides [AlterPartition]: a compare-and-set on leader epoch, partition epoch and incarnations
-/// (KIP-903). An accepted one raises the partition epoch even if the ISR stays the same.
+/// Handles a leader's [AlterPartition] request to change the ISR. The change is accepted only if
+/// the leader epoch, the partition epoch and the members' incarnations are all current (KIP-903).
+/// An accepted request increases the partition epoch even if the ISR stays the same.
 final class AlterPartitionDecider {
 
     private AlterPartitionDecider() {}
@@ -37,7 +38,8 @@ final class AlterPartitionDecider {
                 || !nodes.contains(command.leaderId())) {
             return ControllerDecision.reject(
                     Code.INELIGIBLE_REPLICA,
-                    "an ISR that repeats a node, has one that is no replica, or lacks the leader");
+                    "the proposed ISR must contain the leader, only replicas of the partition, and"
+                            + " no duplicates");
         }
         var ineligible =
                 command.isr().stream()
@@ -70,7 +72,10 @@ final class AlterPartitionDecider {
         var nodeId = member.nodeId();
         var broker = context.image().brokers().broker(nodeId);
         if (!broker.map(BrokerState::incarnation).equals(Optional.of(member.incarnation()))) {
-            return Optional.of("broker " + nodeId + " has another incarnation");
+            return Optional.of(
+                    "the proposed ISR has an incarnation of broker "
+                            + nodeId
+                            + " that is not the registered one");
         }
         var joins = !state.isr().contains(nodeId);
         var cannotJoin =
@@ -81,7 +86,8 @@ final class AlterPartitionDecider {
                 ? Optional.of(
                         "broker "
                                 + nodeId
-                                + " is fenced, stopping, has no room, or cannot use its replica")
+                                + " cannot join the ISR because it is fenced, shutting down or out"
+                                + " of disk space, or its replica is unavailable")
                 : Optional.empty();
     }
 }

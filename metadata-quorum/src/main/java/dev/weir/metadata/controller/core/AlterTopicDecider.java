@@ -11,7 +11,8 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Decides [AlterTopic]: partitions only grow.
+/// Handles the [AlterTopic] command, which adds partitions to a topic and changes its
+/// configuration. The partition count cannot decrease.
 final class AlterTopicDecider {
 
     private AlterTopicDecider() {}
@@ -30,7 +31,7 @@ final class AlterTopicDecider {
         if (total < count) {
             return ControllerDecision.reject(
                     Code.INVALID_PARTITIONS,
-                    total + " partitions; the topic has " + count + " and cannot shrink");
+                    "cannot reduce the partition count from " + count + " to " + total);
         }
         var scope = new ConfigScope.Topic(topic.topicId());
         var error = AlterConfigsDecider.validate(scope, command.changes(), context);

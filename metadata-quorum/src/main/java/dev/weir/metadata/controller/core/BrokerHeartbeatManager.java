@@ -19,24 +19,26 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Who is live, as this controller hears it.
+/// Tracks broker liveness on the controller from heartbeats. Determines which brokers must be
+/// fenced and which are unfit to lead.
 ///
 /// ```
-///               stream opened                    closed
-///   Absent ──────────────────────▶ Streaming ──────────────▶ Absent (probed)
-///     │ probe refused, or              │ silent for the session timeout
-///     │ session timeout                ▼
-///     └──────────────────────────▶ Ended: to be fenced
+///                     stream opened                 stream closed
+///   Disconnected ──────────────────▶ Streaming ──────────────────▶ Disconnected (probed)
+///     │ probe refused, or                │ no heartbeat for the session timeout
+///     │ session timeout                  ▼
+///     └────────────────────────────▶ Expired: to be fenced
 /// ```
 ///
-/// A session belongs to one incarnation; only that of the registered one counts. Deadlines are
-/// looked at in [#tick] alone, and a tick that comes late adds its lateness to all of them first: a
-/// controller that stood still has not listened, and judges nobody for that.
+/// A session belongs to one incarnation, and only the registered incarnation's session counts.
+/// Deadlines are checked only in [#tick]. A late tick first extends all deadlines by its delay, so
+/// that brokers are not fenced for a pause of the controller.
 ///
 /// Timeouts are extended while ticks are repeatedly late, and a broker is slow only in comparison
 /// with the others (ADR 0028).
 ///
-/// Owned by the controller. Bounded by the streams that are open and the brokers registered.
+/// Not thread-safe: owned by the controller. Its size is bounded by the open streams and the
+/// registered brokers.
 final class BrokerHeartbeatManager {
 
     /// A broker is slow if its work waits this many times as long as that of the fastest other one.
@@ -47,17 +49,17 @@ final class BrokerHeartbeatManager {
     private static final Comparator<Key> BY_NODE =
             Comparator.comparingInt(Key::nodeId).thenComparing(Key::incarnation);
 
-    /// An open stream, or several while a broker reconnects.
+    /// The state of a broker process with an open stream, or with several while it reconnects.
     private static final class StreamState {
         private int streamCount;
         private long deadlineMs;
         private long metadataOffset;
 
-        /// Its oldest work has waited for the session timeout, and far longer than that of the
-        /// others.
+        /// Whether the broker's oldest work has waited longer than the session timeout, and far
+        /// longer than that of other brokers.
         private boolean isSlow;
 
-        /// The age of its oldest work in recent heartbeats.
+        /// The age of the broker's oldest work in recent heartbeats.
         private final WindowedMax workAge = new WindowedMax();
 
         private boolean isClockUnreliable;
@@ -65,12 +67,13 @@ final class BrokerHeartbeatManager {
         /// Null before the first heartbeat.
         private @Nullable GcPressure gcPressure;
 
-        /// The broker is overloaded, and at some time during the overload another one was healthy.
-        /// While all are under pressure, moving leaderships would only overload the last one.
+        /// Whether the broker is overloaded by garbage collection, and another broker was healthy
+        /// at some time during the overload. While all are under pressure, moving leaderships would
+        /// only overload the last one.
         private boolean isDemotedForGc;
     }
 
-    /// A registered process without a stream.
+    /// The state of a registered process that has no open stream.
     private record DisconnectedState(
             UUID incarnation, long probeId, long deadlineMs, boolean isExpired) {
 
@@ -95,13 +98,13 @@ final class BrokerHeartbeatManager {
         pauses = new PauseHistory(settings.tickMs(), 0);
     }
 
-    /// The timer starts here; lateness is counted from now on.
+    /// Starts measuring tick delays from `nowMs`.
     void start(long nowMs) {
         pauses = new PauseHistory(settings.tickMs(), nowMs);
         lastTickMs = nowMs;
     }
 
-    /// Forgets everything: this node no longer leads.
+    /// Discards all sessions, when quorum leadership changes.
     void clear() {
         streams.clear();
         disconnectedBrokers.clear();
@@ -117,17 +120,18 @@ final class BrokerHeartbeatManager {
         }
     }
 
-    /// A heartbeat on a stream whose session had ended opens a new session. One that says that the
-    /// broker receives nothing on its connections ends the session, because clients and followers
-    /// of that broker get no answers.
+    /// Records a heartbeat. A heartbeat on a stream whose session has expired opens a new session.
+    /// A heartbeat that reports that the broker's connections are stalled ends the session, because
+    /// the broker's clients and followers get no responses.
     ///
-    /// @return whether it did, or whether the broker became unfit to lead or ceased to be
+    /// @return whether a session was opened or the broker's fitness to lead changed
     boolean onHeartbeat(
             ControllerEvent.HeartbeatReceived heartbeat, BrokersImage brokers, long nowMs) {
         var key = new Key(heartbeat.nodeId(), heartbeat.incarnation());
         long timeoutMs = settings.sessionTimeoutMs() + pauses.timeoutExtensionMs();
         long toleratedMs = toleratedWorkMs(heartbeat.nodeId());
-        // By the next heartbeat it would be the whole time.
+        // Use three quarters of the timeout, because the stall would reach all of it by the next
+        // heartbeat.
         if (heartbeat.heartbeat().networkStallMs() > Math.max(timeoutMs * 3 / 4, toleratedMs)) {
             onNetworkStalled(key, brokers, nowMs);
             return false;
@@ -154,7 +158,8 @@ final class BrokerHeartbeatManager {
         return isNew || wasUnfit != isUnfit(stream);
     }
 
-    /// @return the probe to send, if it was the last stream of a registered process
+    /// Records a closed stream, and returns a probe to send if it was the last stream of a
+    /// registered process.
     Optional<ControllerEffect> onStreamClosed(
             int nodeId, UUID incarnation, BrokersImage brokers, long nowMs) {
         var key = new Key(nodeId, incarnation);
@@ -168,7 +173,8 @@ final class BrokerHeartbeatManager {
                 .map(broker -> markDisconnected(broker, nowMs));
     }
 
-    /// Brokers that nobody has heard of yet are probed: the controller is new.
+    /// Returns probes for the unfenced brokers that have not yet contacted this newly active
+    /// controller.
     List<ControllerEffect> probeUnknown(BrokersImage brokers, long nowMs) {
         var probes = new ArrayList<ControllerEffect>();
         for (var broker : brokers.all()) {
@@ -184,9 +190,10 @@ final class BrokerHeartbeatManager {
         return probes;
     }
 
-    /// Counts only while no stream has come since the probe was sent.
+    /// Expires the session if the probe's connection was refused and no stream has opened since the
+    /// probe was sent.
     ///
-    /// @return the session that the answer ended, if it did
+    /// @return the resulting `SessionEnded` effect, if any
     Optional<ControllerEffect> onProbeFinished(ControllerEvent.ProbeFinished probe) {
         var disconnected = disconnectedBrokers.get(probe.nodeId());
         if (disconnected == null
@@ -200,9 +207,9 @@ final class BrokerHeartbeatManager {
                 new SessionEnded(probe.nodeId(), disconnected.incarnation(), Cause.REFUSED));
     }
 
-    /// Ends the sessions whose time is up.
+    /// Expires the sessions whose deadline has passed.
     ///
-    /// @return those of registered processes that ended
+    /// @return a `SessionEnded` effect for each registered process whose session expired
     List<ControllerEffect> tick(BrokersImage brokers, long nowMs) {
         var lateMs = Math.max(0, nowMs - lastTickMs - settings.tickMs());
         lastTickMs = nowMs;
@@ -214,7 +221,8 @@ final class BrokerHeartbeatManager {
                             .getValue()
                             .withDeadline(disconnected.getValue().deadlineMs() + lateMs));
         }
-        // Of a copy: an entry of the map itself may show another's key once its own is removed.
+        // Iterate over a copy, because removing a TreeMap entry can change the key that the entry
+        // object holds.
         for (var entry : new TreeMap<>(streams).entrySet()) {
             var stream = entry.getValue();
             stream.deadlineMs += lateMs;
@@ -246,7 +254,8 @@ final class BrokerHeartbeatManager {
         }
     }
 
-    /// A stream that hangs on from an earlier process says nothing of the one registered now.
+    /// Marks a process as disconnected, if it is the registered one. A leftover stream of an
+    /// earlier process must not affect the current one.
     private void markUnresponsive(Key process, long deadlineMs, BrokersImage brokers) {
         brokers.broker(process.nodeId())
                 .filter(broker -> broker.incarnation().equals(process.incarnation()))
@@ -258,7 +267,7 @@ final class BrokerHeartbeatManager {
                                                 broker.incarnation(), 0, deadlineMs, false)));
     }
 
-    /// Brokers whose registered process has a live stream.
+    /// Returns the brokers whose registered process has a live stream.
     SortedSet<Integer> liveBrokers(BrokersImage brokers) {
         var live = new TreeSet<Integer>();
         for (var broker : brokers.all()) {
@@ -269,7 +278,7 @@ final class BrokerHeartbeatManager {
         return live;
     }
 
-    /// Brokers whose registered process is known to be gone, or was silent for too long.
+    /// Returns the brokers whose registered process is known to be dead or has timed out.
     SortedSet<Integer> expiredBrokers(BrokersImage brokers) {
         var ended = new TreeSet<Integer>();
         for (var broker : brokers.all()) {
@@ -298,8 +307,8 @@ final class BrokerHeartbeatManager {
                         .orElse(0);
     }
 
-    /// Live brokers that should not lead: slow compared with the others, with a clock that cannot
-    /// be right, or stuck in garbage collection.
+    /// Returns the live brokers that should not lead, because they are slow compared with the
+    /// others, have an unreliable clock, or are stuck in garbage collection.
     SortedSet<Integer> unfitBrokers(BrokersImage brokers) {
         var unfit = new TreeSet<Integer>();
         for (var broker : brokers.all()) {
@@ -338,7 +347,8 @@ final class BrokerHeartbeatManager {
         return healthy;
     }
 
-    /// Offset of the image that the registered process of a broker said it acts on; 0 if unknown.
+    /// Returns the metadata offset that the broker's registered process reported as applied, or 0
+    /// if unknown.
     long metadataOffset(BrokerState broker) {
         var stream = streams.get(new Key(broker.nodeId(), broker.incarnation()));
         return stream == null ? 0 : stream.metadataOffset;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-/// Sends each command to the file that decides it. Pure: equal arguments, equal decisions.
+/// Routes each controller command to the class that handles it. Deterministic and free of side
+/// effects.
 final class CommandDispatcher {
 
     private CommandDispatcher() {}
@@ -42,7 +43,10 @@ final class CommandDispatcher {
             case ControllerCommand.ReportFailedDirectory report ->
                     DirectoryFailureDecider.decide(report, context);
             case ControllerCommand.VoterCommand voters ->
-                    throw new IllegalStateException("not for the core: " + voters);
+                    throw new IllegalStateException(
+                            "voter changes must be handled by the event loop, not the controller"
+                                    + " state machine: "
+                                    + voters);
         };
     }
 }

@@ -3,32 +3,34 @@ package dev.weir.metadata.controller.core;
 
 import java.util.OptionalInt;
 
-/// How a command ended. Every command gets exactly one.
+/// The result of a controller command: committed, rejected, sent to the wrong node, or unknown.
+/// Every command gets exactly one.
 public sealed interface CommandOutcome {
 
-    /// Committed by the quorum and applied on the controller's node; or no change was needed, and
-    /// what that rests on is committed.
+    /// The change was committed by the quorum and applied on the controller's node. Also used if no
+    /// change was needed and the state that shows this is committed.
     ///
-    /// @param result the answer
-    /// @param metadataOffset an image at least this new shows the effect
+    /// @param result the command's result
+    /// @param metadataOffset an image at or after this offset reflects the change
     record Committed(CommandResult result, long metadataOffset) implements CommandOutcome {}
 
-    /// Refused; nothing changed. [CommandRejection.Code#BUSY] also where a queue on the way is
-    /// full.
+    /// The command was rejected and had no effect. The code is also [CommandRejection.Code#BUSY] if
+    /// an intermediate queue is full.
     ///
-    /// @param rejection why
-    /// @param metadataOffset an image at least this new shows the reason
+    /// @param rejection the reason
+    /// @param metadataOffset an image at or after this offset shows the cause
     record Rejected(CommandRejection rejection, long metadataOffset) implements CommandOutcome {}
 
-    /// No active controller here; nothing changed. Retry, at the hinted node if there is one.
+    /// This node is not the active controller, and the command had no effect. The caller should
+    /// retry, at the hinted node if there is one.
     ///
-    /// @param leaderHint node id of the quorum's leader as the node that answers believes; may be
-    ///   that node, when its activation is still on its way
+    /// @param leaderHint the node id of the quorum leader as known to the responding node; may be
+    ///   that node itself if its activation is still in progress
     record NotController(OptionalInt leaderHint) implements CommandOutcome {}
 
-    /// The deadline passed, or leadership was lost, after the command may have been proposed:
-    /// whether it counts cannot be told from here. Look at the image, then retry.
+    /// The command timed out or leadership was lost after it may have been proposed, so it may or
+    /// may not take effect. The caller should check the metadata before retrying.
     ///
-    /// @param reason for logs and people; not parsed
+    /// @param reason a human-readable cause; never parsed
     record Unknown(String reason) implements CommandOutcome {}
 }

@@ -1,68 +1,76 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-/// Why a command was not carried out. Certain: it changed nothing.
+/// The reason why the controller rejected a command. A rejected command is guaranteed to have
+/// changed nothing.
 ///
-/// @param code what programs look at
-/// @param message one sentence for people, without untrusted text in full length
+/// @param code the machine-readable reason
+/// @param message one human-readable sentence, which never quotes untrusted text at full length
 public record CommandRejection(Code code, String message) {
 
-    /// The reasons, and the only list of them. Each maps to one row of `docs/errors.md`. Nodes tell
-    /// each other the name, which therefore stays once it is released.
+    /// The complete list of rejection reasons. Each maps to one row of `docs/reference/errors.md`.
+    /// The names are sent between nodes, so a released name must not change.
     public enum Code {
-        /// The name breaks the rules of topic names.
+        /// The name is not a valid topic name.
         INVALID_TOPIC_NAME,
-        /// A topic of that name exists.
+        /// A topic with this name already exists.
         TOPIC_EXISTS,
-        /// No topic of that name.
+        /// No topic has this name.
         UNKNOWN_TOPIC,
-        /// No topic of that id; it may have been deleted.
+        /// No topic has this id. It may have been deleted.
         UNKNOWN_TOPIC_ID,
-        /// No such partition in the topic.
+        /// The topic has no such partition.
         UNKNOWN_PARTITION,
-        /// A partition count that is not possible.
+        /// The partition count is invalid.
         INVALID_PARTITIONS,
-        /// A replication factor below 1 or above the registered brokers.
+        /// The replication factor is below 1 or above the number of usable brokers, or no broker is
+        /// active.
         INVALID_REPLICATION_FACTOR,
-        /// An unknown key, a bad value, or a key outside of its scope.
+        /// A configuration key is unknown, has an invalid value, or cannot be set at this scope.
         INVALID_CONFIG,
-        /// More than one request, batch or cluster may hold.
+        /// A limit on the size of a request, of a metadata batch or of the cluster would be
+        /// exceeded.
         LIMIT_EXCEEDED,
-        /// No such broker.
+        /// No broker is registered with this node id.
         UNKNOWN_BROKER,
-        /// The registration that is named is no longer current: ask again.
+        /// The registration that the command replaces is no longer current. The caller should fetch
+        /// the current one and retry.
         STALE_REGISTRATION,
-        /// The process that asks has been replaced by a newer incarnation.
+        /// The calling process has been replaced by a newer incarnation.
         STALE_INCARNATION,
-        /// The build cannot run at the cluster's feature level.
+        /// The software version does not support the cluster's feature level.
         UNSUPPORTED_VERSION,
-        /// The leader epoch is not the current one, or another node leads.
+        /// The leader epoch is not the current one, or another node is the leader.
         FENCED_LEADER_EPOCH,
         /// The partition has changed since the image that the request is based on.
         STALE_PARTITION_EPOCH,
-        /// A proposed member may not join: fenced, stopping, or of another incarnation.
+        /// A proposed ISR member is not eligible: it is fenced, shutting down, or has a different
+        /// incarnation.
         INELIGIBLE_REPLICA,
-        /// A log directory of another broker, or one that the broker does not have.
+        /// The log directory belongs to another broker, or is not one of this broker's directories.
         WRONG_DIRECTORY,
-        /// A running process has the node id that another one tries to register.
+        /// The node id is in use by another running process.
         DUPLICATE_NODE_ID,
-        /// A running node has an address that another one tries to register.
+        /// An address is in use by another running node.
         DUPLICATE_ADDRESS,
         /// The broker still has a session or replicas.
         BROKER_IN_USE,
         /// An unclean election would discard records that a salvage can keep.
         SALVAGE_REQUIRED,
-        /// No such voter in the quorum.
+        /// The quorum has no such voter.
         UNKNOWN_VOTER,
-        /// The node votes with another directory, which has to be removed first.
+        /// The node is already a voter with a different directory. That voter must be removed
+        /// first.
         VOTER_EXISTS,
-        /// The live voters would be no majority after the change.
+        /// The live voters would not form a majority after the change.
         QUORUM_AT_RISK,
-        /// Nobody of that name answers at the new voter's address, or it does not catch up.
+        /// The new voter does not respond at its address under the expected id, or does not catch
+        /// up.
         VOTER_NOT_READY,
-        /// Another change of the voters is on its way.
+        /// Another voter change is in progress.
         VOTER_CHANGE_IN_PROGRESS,
-        /// Too many commands wait; nothing was decided. Retry later.
+        /// The controller cannot process the command now, for example because too many are queued.
+        /// The caller should retry later.
         BUSY
     }
 }

@@ -9,84 +9,77 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.UUID;
 
-/// What a command that was carried out answers.
+/// The value that the controller returns for a successful [ControllerCommand].
 public sealed interface CommandResult {
 
-    /// Nothing more than that it is done.
+    /// The command succeeded and has no result value.
     record Done() implements CommandResult {}
 
     /// A topic was created or altered.
     ///
-    /// @param topicId the topic's id
-    /// @param name the topic's name
-    /// @param firstPartition the first of the new partitions
-    /// @param partitions the new partitions' states, from `firstPartition` up
+    /// @param firstPartition the index of the first new partition
+    /// @param partitions the states of the new partitions, in order from `firstPartition`
     record TopicCreatedOrAltered(
             UUID topicId, String name, int firstPartition, List<PartitionState> partitions)
             implements CommandResult {}
 
     /// A topic was deleted.
-    ///
-    /// @param topicId the id it had
-    /// @param name the name it had
     record TopicRemoved(UUID topicId, String name) implements CommandResult {}
 
     /// The current registration of a node.
     ///
-    /// @param registrationNumber its number; 0 if the node has none
-    /// @param failedDirectories the node's directories that had an I/O error and are not restored
+    /// @param registrationNumber the number of the registration, or 0 if the node is not registered
+    /// @param failedDirectories the node's log directories that had an I/O error and have not been
+    ///   restored
     record CurrentRegistration(long registrationNumber, List<UUID> failedDirectories)
             implements CommandResult {
 
-        /// Copies the list.
         public CurrentRegistration {
             failedDirectories = List.copyOf(failedDirectories);
         }
 
-        /// The registration of a node without failed directories.
+        /// Creates the result for a node without failed directories.
         public CurrentRegistration(long registrationNumber) {
             this(registrationNumber, List.of());
         }
     }
 
-    /// A broker is registered.
+    /// A broker was registered.
     ///
-    /// @param registrationNumber its new number
+    /// @param registrationNumber the number of the new registration
     record Registered(long registrationNumber) implements CommandResult {}
 
-    /// A broker may stop once nothing is left.
+    /// The progress of a controlled shutdown. The broker can stop once it leads no partitions.
     ///
-    /// @param remainingLeaderships partitions that it still leads because nobody else can
+    /// @param remainingLeaderships the number of partitions that the broker still leads
     record ShutdownProgress(int remainingLeaderships) implements CommandResult {}
 
-    /// A block of producer ids that nobody else has.
+    /// A block of producer ids, allocated exclusively to the caller.
     ///
-    /// @param firstProducerId first id
-    /// @param count ids in the block
+    /// @param firstProducerId the first id, inclusive
+    /// @param count the number of ids in the block
     record ProducerIds(long firstProducerId, int count) implements CommandResult {}
 
-    /// A partition after the accepted change.
-    ///
-    /// @param state its state
+    /// The state of a partition after an accepted change.
     record PartitionUpdated(PartitionState state) implements CommandResult {}
 
-    /// The outcome of an ordered election.
+    /// The result of a requested leader election.
     ///
-    /// @param changed partitions that have another leader now; the others could not change
+    /// @param changed the partitions that the election changed
     record LeadersElected(SortedSet<TopicIdPartition> changed) implements CommandResult {}
 
-    /// Records are deleted.
+    /// The result of deleting records.
     ///
-    /// @param partitions those in which that is so now; the others have another leader epoch or are
-    ///   gone, or there were too many at once
+    /// @param partitions the partitions in which the deletion is now in effect. A partition is
+    ///   omitted if its leader epoch has changed, it no longer exists, or the metadata batch was
+    ///   full.
     record Deleted(SortedSet<TopicIdPartition> partitions) implements CommandResult {}
 
-    /// Who votes in the quorum after the change.
+    /// The voters of the metadata quorum after a voter change.
     ///
-    /// @param voters by node id
+    /// @param voters the voters, sorted by node id
     record VotersUpdated(List<QuorumVoter> voters) implements CommandResult {
 
-        /// Copies the list.
         public VotersUpdated {
             voters = List.copyOf(voters);
         }

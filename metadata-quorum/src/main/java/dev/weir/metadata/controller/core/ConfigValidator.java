@@ -5,12 +5,13 @@ import dev.weir.metadata.common.ConfigScope;
 
 import java.util.Optional;
 
-/// What the controller must know of configuration keys; `ConfigKeys::problem` where Weir runs.
+/// Validates a configuration value before the controller stores it. The production implementation
+/// is `ConfigKeys::validate`.
 @FunctionalInterface
 public interface ConfigValidator {
 
-    /// Why `value` cannot be set for `key` at `scope`.
+    /// Checks whether `key` can be set to `value` at `scope`.
     ///
-    /// @return one sentence; empty if it can
+    /// @return a one-sentence error message, or empty if the value is valid
     Optional<String> validate(ConfigScope scope, String key, String value);
 }

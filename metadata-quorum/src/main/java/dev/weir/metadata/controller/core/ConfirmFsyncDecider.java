@@ -7,9 +7,12 @@ import dev.weir.metadata.record.PartitionChanged;
 
 import java.util.List;
 
-/// Decides [ConfirmFsync]. The partition epoch that it names is above that of the change of
-/// durability, and any later change of members or of durability raises it: so the report speaks of
-/// exactly the members that the partition has now.
+/// Handles [ConfirmFsync], with which a partition leader confirms that all ISR and ELR members have
+/// flushed their logs after the topic was switched to `durability=fsync`.
+///
+/// The command must carry the current partition epoch. The durability change raised that epoch, and
+/// so does any later change of membership or durability. An accepted report therefore refers to
+/// exactly the partition's current members.
 final class ConfirmFsyncDecider {
 
     private ConfirmFsyncDecider() {}
@@ -31,7 +34,7 @@ final class ConfirmFsyncDecider {
                 || !command.covered().containsAll(state.elr())) {
             return ControllerDecision.reject(
                     Code.INELIGIBLE_REPLICA,
-                    "the report does not cover every member of ISR and ELR");
+                    "the fsync confirmation does not cover every member of the ISR and ELR");
         }
         if (!state.fsyncUnproven()) {
             return ControllerDecision.accept(new CommandResult.PartitionUpdated(state));

@@ -7,8 +7,11 @@ import dev.weir.metadata.record.MetadataRecord;
 
 import java.util.ArrayList;
 
-/// Decides [StartShutdown]: leaderships move to live members, as many as one batch takes; the
-/// broker asks again until none is left that can move.
+/// Handles [StartShutdown]: marks the broker as shutting down and transfers its partition
+/// leaderships to other live ISR members.
+///
+/// One command transfers as many leaderships as fit in a metadata batch. The broker repeats it
+/// until no more can be transferred.
 final class ControlledShutdownDecider {
 
     private ControlledShutdownDecider() {}

@@ -16,17 +16,16 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
 
-/// Something the active controller is asked to decide. Random ids come with the command, so that
-/// the decision itself is deterministic.
+/// A request to the active controller, such as creating a topic or changing an ISR. The caller
+/// supplies any random ids, so the controller's decision is deterministic.
 ///
-/// A new one needs its record here, a case in [CommandDispatcher], its message in
-/// `controller.proto` and its bytes in `CommandCodec`. What is forgotten does not compile, or fails
-/// in `CommandCodecTest`.
+/// A new command needs a record here, a case in [CommandDispatcher], a message in
+/// `controller.proto` and an encoding in `CommandCodec`. An omission fails to compile or fails
+/// `CommandCodecTest`.
 public sealed interface ControllerCommand {
 
-    /// Whether it does no harm when it is carried out twice: questions, and reports that say the
-    /// same thing however often they are made. Others are not sent again once they may have been
-    /// carried out.
+    /// Returns whether executing the command twice is harmless, as it is for queries and repeatable
+    /// reports. Other commands are not retried once they may have been executed.
     default boolean isIdempotent() {
         return switch (this) {
             case GetRegistration _,
@@ -55,34 +54,38 @@ public sealed interface ControllerCommand {
         };
     }
 
-    /// A command that somebody asked for: the change names them.
+    /// Wraps a command with its author, who is recorded with the resulting metadata change.
     ///
-    /// @param command none of its kind, and no [VoterCommand]
+    /// @param command the wrapped command; neither an [Attributed] nor a [VoterCommand]
     record Attributed(ControllerCommand command, MetadataChangeAuthor author)
             implements ControllerCommand {
 
-        /// Refuses what no metadata record comes of.
+        /// Rejects nested wrappers, and voter commands, which write no metadata record that could
+        /// carry the author.
         public Attributed {
             if (command instanceof Attributed || command instanceof VoterCommand) {
-                throw new IllegalArgumentException("not to be ordered: " + command);
+                throw new IllegalArgumentException("cannot attach an author to " + command);
             }
         }
     }
 
-    /// Who asked for it; empty: a node, for itself.
+    /// Returns the author of the command, or empty if a node issued it on its own behalf.
     default Optional<MetadataChangeAuthor> requestedBy() {
         return this instanceof Attributed(_, var author) ? Optional.of(author) : Optional.empty();
     }
 
-    /// Creates a topic; answered by [CommandResult.TopicCreatedOrAltered].
+    /// Creates a topic. The result is [CommandResult.TopicCreatedOrAltered].
     ///
-    /// @param topicId a fresh random id
-    /// @param name the topic's name, checked here
-    /// @param partitions partition count; empty for the default
-    /// @param replicationFactor replicas of each partition; empty for min(3, registered brokers)
-    /// @param configs the topic's own values by key, in text form
-    /// @param validateOnly whether to answer as if, and change nothing
-    /// @param isInternal whether Weir itself asks, so that the name may be one of its own
+    /// @param topicId a new random id
+    /// @param name the topic name, which the controller validates
+    /// @param partitions the partition count, or empty for the default
+    /// @param replicationFactor the number of replicas per partition, or empty for min(3,
+    ///   registered brokers)
+    /// @param configs the topic-level configuration values by key, as text
+    /// @param validateOnly whether to validate the command and return its result without changing
+    ///   anything
+    /// @param isInternal whether Weir itself issued the command, which permits the names of
+    ///   internal topics
     record CreateTopic(
             UUID topicId,
             String name,
@@ -93,19 +96,18 @@ public sealed interface ControllerCommand {
             boolean isInternal)
             implements ControllerCommand {}
 
-    /// Deletes a topic; answered by [CommandResult.TopicRemoved].
-    ///
-    /// @param topic which one
+    /// Deletes a topic. The result is [CommandResult.TopicRemoved].
     record DeleteTopic(TopicRef topic) implements ControllerCommand {}
 
-    /// Adds partitions to a topic and changes its configuration, all or nothing; answered by
-    /// [CommandResult.TopicCreatedOrAltered]. With more partitions, keys map elsewhere from then
-    /// on.
+    /// Atomically adds partitions to a topic and changes its configuration. The result is
+    /// [CommandResult.TopicCreatedOrAltered]. Adding partitions changes the mapping of record keys
+    /// to partitions.
     ///
-    /// @param topic which one
-    /// @param totalPartitions partitions afterwards, not fewer than now; empty to leave the count
-    /// @param changes new values by key; empty to remove the topic's own value
-    /// @param validateOnly whether to answer as if, and change nothing
+    /// @param totalPartitions the new partition count, at least the current one, or empty to keep
+    ///   the count
+    /// @param changes the new values by key; an empty value removes the topic-level override
+    /// @param validateOnly whether to validate the command and return its result without changing
+    ///   anything
     record AlterTopic(
             TopicRef topic,
             OptionalInt totalPartitions,
@@ -113,43 +115,41 @@ public sealed interface ControllerCommand {
             boolean validateOnly)
             implements ControllerCommand {}
 
-    /// Changes dynamic configuration; answered by [CommandResult.Done]. All changes or none.
+    /// Atomically changes dynamic configuration. The result is [CommandResult.Done].
     ///
-    /// @param target what they are for
-    /// @param changes new values by key; empty to remove the scope's own value
-    /// @param validateOnly whether to answer as if, and change nothing
+    /// @param changes the new values by key; an empty value removes the target's override
+    /// @param validateOnly whether to validate the command without changing anything
     record AlterConfigs(
             ConfigTarget target, SortedMap<String, Optional<String>> changes, boolean validateOnly)
             implements ControllerCommand {}
 
-    /// Asks which registration of a node is current, to name it in [RegisterBroker]; answered by
+    /// Fetches a node's current registration number, which [RegisterBroker] requires. The result is
     /// [CommandResult.CurrentRegistration].
-    ///
-    /// @param nodeId the node
     record GetRegistration(int nodeId) implements ControllerCommand {}
 
-    /// Registers a broker process; answered by [CommandResult.Registered]. The broker stays fenced
-    /// until its heartbeat stream is up.
+    /// Registers a broker process. The result is [CommandResult.Registered]. The broker stays
+    /// fenced until its heartbeat stream is open.
     ///
-    /// @param nodeId the node's id, from its identity on disk
-    /// @param incarnation random, new at every start of the process
-    /// @param replacesRegistration number that [GetRegistration] told this incarnation; 0 for none
-    /// @param clientEndpoint where clients reach it
-    /// @param internalEndpoint where other nodes reach it
-    /// @param rack failure domain; empty if none
-    /// @param directories ids of its log directories, the main one first
-    /// @param weirVersionMin lowest level of `weir.version` that the build can run
-    /// @param weirVersionMax highest level of `weir.version` that the build can run
-    /// @param isSameBoot whether the operating system runs since the last registration that was
-    ///   confirmed, so that the page cache is intact
-    /// @param unprovenDirectories those of the directories that an I/O error had stopped, and that
-    ///   an operator gave back: what they hold above their recovery points may not be on the disk
-    /// @param lastIncarnations processes of which one was the last to register with the
-    ///   directories, this one included, as the directories have it: if another one was, they are
-    ///   older copies. Empty: they cannot tell
-    /// @param staleDirectories those of the directories that an earlier process had to do without,
-    ///   or that are copies from before it
-    /// @param offlineDirectories those of the directories that this process has to do without
+    /// @param nodeId the node id, from the node's identity on disk
+    /// @param incarnation a random id, generated each time the process starts
+    /// @param replacesRegistration the registration number that [GetRegistration] returned to this
+    ///   process, or 0 for none
+    /// @param clientEndpoint the address for clients
+    /// @param internalEndpoint the address for other nodes
+    /// @param rack the failure domain, if any
+    /// @param directories the ids of the log directories, the main directory first
+    /// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
+    /// @param weirVersionMax the highest supported level of `weir.version`, inclusive
+    /// @param isSameBoot whether the operating system has not rebooted since the last confirmed
+    ///   registration, so that the page cache is intact
+    /// @param unprovenDirectories the directories that failed with an I/O error and that an
+    ///   operator has re-enabled. Their data above the recovery points may not be on disk.
+    /// @param lastIncarnations the incarnations that, according to the directories, may have been
+    ///   the last to register, including this one. If the registered incarnation is not among them,
+    ///   the directories are outdated copies. Empty if unknown.
+    /// @param staleDirectories the directories that were unavailable to an earlier process, or are
+    ///   copies taken before it ran
+    /// @param offlineDirectories the directories that are unavailable to this process
     record RegisterBroker(
             int nodeId,
             UUID incarnation,
@@ -167,7 +167,7 @@ public sealed interface ControllerCommand {
             List<UUID> offlineDirectories)
             implements ControllerCommand {
 
-        /// Refuses what no broker can be; the caller is another node's process.
+        /// Validates the arguments, which come from another node.
         public RegisterBroker {
             directories = List.copyOf(directories);
             unprovenDirectories = List.copyOf(unprovenDirectories);
@@ -176,14 +176,19 @@ public sealed interface ControllerCommand {
             offlineDirectories = List.copyOf(offlineDirectories);
             if (nodeId < 1 || directories.isEmpty()) {
                 throw new IllegalArgumentException(
-                        "node " + nodeId + " with directories " + directories);
+                        "a broker needs a positive node id and at least one log directory, but got"
+                                + " node id "
+                                + nodeId
+                                + " and directories "
+                                + directories);
             }
             if (directories.stream().distinct().count() != directories.size()) {
-                throw new IllegalArgumentException("a directory named twice: " + directories);
+                throw new IllegalArgumentException("duplicate log directory id in " + directories);
             }
         }
 
-        /// Of a process that has all its directories, which cannot tell who used them.
+        /// Creates the command for a process without stale or offline directories, whose last
+        /// incarnations are unknown.
         public RegisterBroker(
                 int nodeId,
                 UUID incarnation,
@@ -213,12 +218,13 @@ public sealed interface ControllerCommand {
                     List.of());
         }
 
-        /// The same, in place of this registration.
+        /// Returns a copy that replaces the given registration.
         public RegisterBroker replacing(long registrationNumber) {
             return replacing(registrationNumber, unprovenDirectories);
         }
 
-        /// The same, in place of this registration and with these unproven directories.
+        /// Returns a copy that replaces the given registration and has the given unproven
+        /// directories.
         public RegisterBroker replacing(long registrationNumber, List<UUID> unproven) {
             return new RegisterBroker(
                     nodeId,
@@ -238,33 +244,26 @@ public sealed interface ControllerCommand {
         }
     }
 
-    /// Forgets a broker that will not come back; answered by [CommandResult.Done]. Refused while it
-    /// has a session or replicas.
-    ///
-    /// @param nodeId the broker's node id
+    /// Permanently removes a broker's registration. The result is [CommandResult.Done]. Rejected
+    /// while the broker has a session or replicas.
     record UnregisterBroker(int nodeId) implements ControllerCommand {}
 
-    /// A broker is about to stop: its leaderships move. Answered by
-    /// [CommandResult.ShutdownProgress]; asked again until nothing is left to move.
-    ///
-    /// @param nodeId the broker's node id
-    /// @param incarnation the asking process
+    /// Starts a broker's controlled shutdown, which transfers its leaderships. The result is
+    /// [CommandResult.ShutdownProgress]. The broker repeats the command until no more leaderships
+    /// can be transferred.
     record StartShutdown(int nodeId, UUID incarnation) implements ControllerCommand {}
 
-    /// Asks for a block of producer ids; answered by [CommandResult.ProducerIds].
-    ///
-    /// @param nodeId the asking broker
-    /// @param incarnation the asking process
+    /// Allocates a block of producer ids to the calling broker. The result is
+    /// [CommandResult.ProducerIds].
     record AllocateProducerIds(int nodeId, UUID incarnation) implements ControllerCommand {}
 
-    /// A leader changes its partition's ISR; answered by [CommandResult.PartitionUpdated].
+    /// Changes a partition's ISR at the request of its leader. The result is
+    /// [CommandResult.PartitionUpdated].
     ///
-    /// @param partition which one
-    /// @param leaderId the asking leader
-    /// @param leaderIncarnation the asking process
-    /// @param leaderEpoch the epoch it leads in
+    /// @param leaderEpoch the epoch in which the caller is the leader
     /// @param partitionEpoch the partition epoch that the change is based on
-    /// @param isr the proposed in-sync replicas with the incarnation that justified each
+    /// @param isr the proposed in-sync replicas, each with the incarnation that the leader found to
+    ///   be in sync
     record AlterPartition(
             TopicIdPartition partition,
             int leaderId,
@@ -274,15 +273,14 @@ public sealed interface ControllerCommand {
             List<IsrMember> isr)
             implements ControllerCommand {}
 
-    /// A leader proves that all members are durable to its log end after a change to
-    /// `durability=fsync`; answered by [CommandResult.PartitionUpdated].
+    /// Confirms, after a change to `durability=fsync`, that all ISR and ELR members are durable up
+    /// to the leader's log end. Sent by the leader. The result is [CommandResult.PartitionUpdated].
     ///
-    /// @param partition which one
-    /// @param leaderId the asking leader
-    /// @param leaderIncarnation the asking process
-    /// @param leaderEpoch the epoch it leads in
-    /// @param partitionEpoch the partition epoch it has seen: above the one of the change
-    /// @param covered members whose durable ends were counted; must include ISR and ELR
+    /// @param leaderEpoch the epoch in which the caller is the leader
+    /// @param partitionEpoch the latest partition epoch that the leader has seen, which includes
+    ///   the durability change
+    /// @param covered the node ids whose durable end offsets were checked; must include the ISR and
+    ///   the ELR
     record ConfirmFsync(
             TopicIdPartition partition,
             int leaderId,
@@ -292,34 +290,30 @@ public sealed interface ControllerCommand {
             SortedSet<Integer> covered)
             implements ControllerCommand {}
 
-    /// A follower tells that its leader lacks records which it knows to be committed, though no
-    /// unclean election explains it; answered by [CommandResult.PartitionUpdated].
+    /// Reports that a leader lacks records that the calling follower knows to be committed,
+    /// although there was no unclean election. The result is [CommandResult.PartitionUpdated].
     ///
-    /// @param partition which one
-    /// @param nodeId the asking follower
-    /// @param incarnation the asking process
-    /// @param leaderEpoch the epoch of the leader that lacks them
+    /// @param nodeId the reporting follower
+    /// @param leaderEpoch the epoch of the leader that lacks the records
     record ReportIncompleteLeader(
             TopicIdPartition partition, int nodeId, UUID incarnation, int leaderEpoch)
             implements ControllerCommand {}
 
-    /// A broker that an unclean restart dropped from ISR or ELR tells where its logs end, for an
-    /// election among such members; answered by [CommandResult.Done].
+    /// Reports the log ends of replicas that were removed from the ISR or ELR after an unclean
+    /// restart, so that the controller can elect the one with the longest log. The result is
+    /// [CommandResult.Done].
     ///
-    /// @param nodeId the asking broker
-    /// @param incarnation the asking process
-    /// @param ends partitions in which it is `recovering`, with the ends of its logs
+    /// @param ends the log end of each partition in which the broker is `recovering`
     record ReportLogEnds(int nodeId, UUID incarnation, SortedMap<TopicIdPartition, LogEnd> ends)
             implements ControllerCommand {}
 
-    /// With which of its replicas something is wrong although their directory works. Answered by
-    /// [CommandResult.Done].
+    /// Reports the broker's replicas that are faulty although their log directory works. The result
+    /// is [CommandResult.Done].
     ///
-    /// @param nodeId the asking broker
-    /// @param incarnation the asking process
-    /// @param number rises with each report of that process; an older one that comes late is
-    ///   nothing
-    /// @param faults all of them, none if all is well again
+    /// @param number increases with each report of the process; a report that arrives after a newer
+    ///   one is ignored
+    /// @param faults all current faults, replacing those of the previous report; empty if there are
+    ///   none
     record ReportFaultyReplicas(
             int nodeId,
             UUID incarnation,
@@ -327,103 +321,93 @@ public sealed interface ControllerCommand {
             SortedMap<TopicIdPartition, ReplicaFault> faults)
             implements ControllerCommand {}
 
-    /// Gives partitions back to their preferred leaders, or orders an unclean election; answered by
-    /// [CommandResult.LeadersElected].
+    /// Runs a preferred or unclean leader election. The result is [CommandResult.LeadersElected].
     ///
-    /// @param partitions which ones
-    /// @param kind what may lead
-    /// @param salvagedNode for an unclean election after a salvage: the replica that is to lead
+    /// @param salvagedNode for an unclean election after a salvage, the replica that becomes the
+    ///   leader
     record ElectLeaders(
             SortedSet<TopicIdPartition> partitions, ElectionKind kind, OptionalInt salvagedNode)
             implements ControllerCommand {
 
-        /// An election in which the controller chooses the leader.
+        /// Creates an election in which the controller chooses the leader.
         public ElectLeaders(SortedSet<TopicIdPartition> partitions, ElectionKind kind) {
             this(partitions, kind, OptionalInt.empty());
         }
     }
 
-    /// Has records deleted; answered by [CommandResult.Deleted]. Whoever asks asks again for what
-    /// that does not name.
+    /// Deletes the records below an offset in each partition. The result is
+    /// [CommandResult.Deleted]. The caller retries for the partitions that the result omits.
     ///
-    /// @param partitions what is to go, with the epoch of the leader that has it committed
+    /// @param partitions the range to delete in each partition, with the epoch of the leader that
+    ///   confirmed that the range is committed
     record DeleteRecords(SortedMap<TopicIdPartition, DeletionBoundary> partitions)
             implements ControllerCommand {}
 
-    /// Reports the topic defaults in a node's configuration file; answered by [CommandResult.Done].
+    /// Reports the topic defaults in a node's configuration file. The result is
+    /// [CommandResult.Done].
     ///
     /// @param nodeId the reporting node
     /// @param voters the node ids in its `quorum.voters`
     /// @param configs the values in its file, by key
-    /// @param metadataId random; becomes the id of the metadata log if this is the first report
+    /// @param metadataId a random id, which becomes the id of the metadata log if this is the first
+    ///   report
     record ReportFileConfigs(
             int nodeId, List<Integer> voters, SortedMap<String, String> configs, UUID metadataId)
             implements ControllerCommand {}
 
-    /// A log directory had an I/O error; answered by [CommandResult.Done].
-    ///
-    /// @param nodeId the asking broker
-    /// @param incarnation the asking process
-    /// @param directoryId the directory
+    /// Reports an I/O error in one of the calling broker's log directories. The result is
+    /// [CommandResult.Done].
     record ReportFailedDirectory(int nodeId, UUID incarnation, UUID directoryId)
             implements ControllerCommand {}
 
-    /// A change of who votes in the quorum. It is carried out on the quorum's own log, not by
-    /// records: the core never decides it. Answered by [CommandResult.VotersUpdated].
+    /// A change to the set of quorum voters. It is executed as a Raft configuration change rather
+    /// than with metadata records, so it never reaches the controller core. The result is
+    /// [CommandResult.VotersUpdated].
     sealed interface VoterCommand extends ControllerCommand {}
 
-    /// Adds a voter, which runs and waits to be added; it catches up first. Adding one that is
-    /// there already changes its address at most.
+    /// Adds a voter, which must already be running and waiting to join. It catches up before it
+    /// votes. Adding an existing voter at most updates its address.
     ///
-    /// @param voter the new one; no other directory of its node may be a voter
+    /// @param voter the new voter; its node must not be a voter with another directory
     record AddVoter(QuorumVoter voter) implements VoterCommand {}
 
-    /// Removes a voter, live or lost. Refused when the live ones would be no majority afterwards.
-    ///
-    /// @param nodeId the voter's node
-    /// @param directoryId the voter's directory
+    /// Removes a voter, whether or not it is running. Rejected if the remaining live voters would
+    /// not form a majority.
     record RemoveVoter(int nodeId, UUID directoryId) implements VoterCommand {}
 
-    /// A topic by name or by id.
+    /// Identifies a topic by name or by id.
     sealed interface TopicRef {
 
-        /// By its name.
-        ///
-        /// @param name the topic's name
+        /// Identifies a topic by name.
         record ByName(String name) implements TopicRef {}
 
-        /// By its id.
-        ///
-        /// @param topicId the topic's id
+        /// Identifies a topic by id.
         record ById(UUID topicId) implements TopicRef {}
     }
 
-    /// What configuration changes are for.
+    /// The resource whose configuration [AlterConfigs] changes.
     sealed interface ConfigTarget {
 
-        /// A scope whose id is known.
-        ///
-        /// @param scope the scope
+        /// A scope that the caller has already resolved to an id.
         record OfScope(ConfigScope scope) implements ConfigTarget {}
 
-        /// A topic by name.
-        ///
-        /// @param topicName the topic's name
+        /// A topic, identified by name.
         record OfTopic(String topicName) implements ConfigTarget {}
     }
 
-    /// Where a log ends.
+    /// The end of a replica's log.
     ///
-    /// @param lastEpoch leader epoch of the last record
-    /// @param endOffset log end offset, exclusive
+    /// @param lastEpoch the leader epoch of the last record
+    /// @param endOffset the log end offset, exclusive
     record LogEnd(int lastEpoch, long endOffset) {}
 
-    /// What an ordered election may choose.
+    /// The type of a requested leader election.
     enum ElectionKind {
-        /// The first replica of the list, if it is in the ISR and live.
+        /// Elects the first replica in the replica list, if it is live and in the ISR.
         PREFERRED,
-        /// Any live replica if no ISR or ELR member is; where one leads, the others give up what it
-        /// lacks. Loses records, an operator's act.
+        /// Elects any live replica if no ISR or ELR member is live. If the partition already has a
+        /// leader, makes the other replicas discard the records that the leader lacks. Can lose
+        /// committed records, so only an operator requests it.
         UNCLEAN
     }
 }

@@ -6,19 +6,18 @@ import dev.weir.metadata.record.MetadataRecord;
 
 import java.util.List;
 
-/// What a decider makes of a command: records that would carry it out, or a refusal.
+/// The controller's decision on a command: either the metadata records that execute it, or a
+/// rejection.
 sealed interface ControllerDecision {
 
-    /// Carry it out.
+    /// The command is accepted.
     ///
-    /// @param records what to propose, as one batch; empty if nothing has to change
-    /// @param result what to answer once they have applied
+    /// @param records the records to propose as one batch; empty if nothing has to change
+    /// @param result the result to return once the records are applied
     record Accept(List<MetadataRecord> records, CommandResult result)
             implements ControllerDecision {}
 
-    /// Do not.
-    ///
-    /// @param rejection why
+    /// The command is rejected.
     record Reject(CommandRejection rejection) implements ControllerDecision {}
 
     static ControllerDecision accept(List<MetadataRecord> records, CommandResult result) {

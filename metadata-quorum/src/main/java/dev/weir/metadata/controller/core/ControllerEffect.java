@@ -7,16 +7,19 @@ import dev.weir.metadata.record.MetadataBatch;
 import java.util.Arrays;
 import java.util.UUID;
 
-/// What the shell has to do, in order, after an event.
+/// An action, such as writing to the metadata log or sending a response, that the controller's
+/// state machine returns after handling a [ControllerEvent]. The state machine does no I/O; its
+/// caller (the shell) executes the actions in order.
 public sealed interface ControllerEffect {
 
-    /// Submit a batch to the metadata log. All proposals are submitted by one thread, in order; a
-    /// refusal or failure comes back as [ControllerEvent.ProposalFailed].
+    /// Appends a batch to the metadata log. One thread submits all proposals, in order. A rejection
+    /// or failure is reported as [ControllerEvent.ProposalFailed].
     ///
-    /// @param term the term in which it was decided
-    /// @param batch the batch
-    /// @param encoded its bytes; not to be changed
-    @SuppressWarnings("ArrayRecordComponent") // handed over once, compared by nobody
+    /// @param term the Raft term in which the batch was created
+    /// @param encoded the encoded batch; must not be modified
+    @SuppressWarnings(
+            "ArrayRecordComponent") // The array is passed on once, and equals and hashCode compare
+    // its contents.
     record Propose(long term, MetadataBatch batch, byte[] encoded) implements ControllerEffect {
 
         @Override
@@ -37,45 +40,38 @@ public sealed interface ControllerEffect {
         }
     }
 
-    /// Answer a caller. Each command is answered exactly once.
+    /// Sends the response to a command. Each command gets exactly one.
     ///
-    /// @param commandId the caller
-    /// @param outcome how its command ended; the shell adds the hint to a
+    /// @param commandId the id from [ControllerEvent.CommandReceived]
+    /// @param outcome the outcome; the shell adds the leader hint to a
     ///   [CommandOutcome.NotController]
     record Reply(long commandId, CommandOutcome outcome) implements ControllerEffect {}
 
-    /// This node became the active controller: its activation applied.
+    /// Reports that this node has become the active controller, because its activation was applied.
     ///
     /// @param term the Raft term
-    /// @param activationId the activation
     record Activated(long term, long activationId) implements ControllerEffect {}
 
-    /// The activation was given up; another follows while the node leads. For the log and metrics.
-    ///
-    /// @param reason why
+    /// Reports, for logging and metrics, that the controller abandoned its activation. It activates
+    /// again if the node is still the quorum leader.
     record Deactivated(String reason) implements ControllerEffect {}
 
-    /// Try to connect to a broker and tell what happened as [ControllerEvent.ProbeFinished].
+    /// Tries to connect to a broker and reports the result as [ControllerEvent.ProbeFinished].
     ///
-    /// @param probeId names the probe in its answer
-    /// @param nodeId the broker
-    /// @param incarnation the process that is meant
-    /// @param endpoint where to connect
+    /// @param probeId identifies the result
+    /// @param incarnation the process that is expected at the endpoint
     record Probe(long probeId, int nodeId, UUID incarnation, Endpoint endpoint)
             implements ControllerEffect {}
 
-    /// A broker's process counts as gone from now on. For the log.
-    ///
-    /// @param nodeId the broker
-    /// @param incarnation the process
-    /// @param cause how that is known
+    /// Reports, for logging, that a broker's session has ended and its process is now considered
+    /// dead.
     record SessionEnded(int nodeId, UUID incarnation, Cause cause) implements ControllerEffect {
 
-        /// How a controller knows that a process is gone.
+        /// The reason why a session ended.
         public enum Cause {
-            /// Its stream ended and nothing listens where it listened.
+            /// The heartbeat stream closed, and the broker's port refused a connection.
             REFUSED,
-            /// Nothing was heard of it for the session timeout.
+            /// No heartbeat arrived within the session timeout.
             TIMED_OUT
         }
     }

@@ -7,68 +7,58 @@ import dev.weir.metadata.record.MetadataBatch;
 
 import java.util.UUID;
 
-/// What the active controller reacts to. Delivered one at a time, in the order of occurrence as far
-/// as the log goes.
+/// An input to the controller's state machine, such as a command, a heartbeat or a change of quorum
+/// leadership. Events are delivered one at a time, and those from the metadata log are in log
+/// order.
 public sealed interface ControllerEvent {
 
-    /// This node leads the quorum and has applied everything of earlier terms. All open heartbeat
-    /// streams are told again after it.
+    /// This node has become the quorum leader and has applied all entries of earlier terms. All
+    /// open heartbeat streams are reported again after this event.
     ///
-    /// @param term the Raft term in which it leads
-    /// @param applied the image at that moment
+    /// @param term the Raft term of the leadership
+    /// @param applied the metadata image at that moment
     record BecameLeader(long term, ClusterImage applied) implements ControllerEvent {}
 
-    /// This node no longer leads the quorum.
+    /// This node is no longer the quorum leader.
     record LostLeadership() implements ControllerEvent {}
 
-    /// One entry of the metadata log was applied, or skipped, on this node. Told for every entry
-    /// after the image of the last [BecameLeader], in order.
+    /// An entry of the metadata log was applied or skipped on this node. Delivered in order for
+    /// every entry after the image of the last [BecameLeader].
     ///
-    /// @param term Raft term of the entry
-    /// @param index Ratis index of the entry
-    /// @param batch the entry's content
-    /// @param result what it did
+    /// @param term the Raft term of the entry
+    /// @param index the Raft index of the entry
     record EntryApplied(long term, long index, MetadataBatch batch, ApplyResult result)
             implements ControllerEvent {}
 
-    /// A proposal was refused or its outcome got lost. It may still be applied later.
+    /// A proposal was rejected or its outcome is unknown. It may still be applied later.
     ///
-    /// @param activationId activation of the proposed batch
-    /// @param seq its sequence number
-    /// @param reason for the log, not parsed
+    /// @param activationId the activation that proposed the batch
+    /// @param seq the sequence number of the batch
+    /// @param reason a description for logging; never parsed
     record ProposalFailed(long activationId, long seq, String reason) implements ControllerEvent {}
 
-    /// A caller wants something.
+    /// A command has arrived.
     ///
-    /// @param commandId names the caller in the [ControllerEffect.Reply]; unique per process
-    /// @param command what it wants
+    /// @param commandId identifies the command in the [ControllerEffect.Reply]; unique within the
+    ///   process
     record CommandReceived(long commandId, ControllerCommand command) implements ControllerEvent {}
 
-    /// A broker's heartbeat stream is up: the process is live and its image shows its registration.
-    ///
-    /// @param nodeId the broker
-    /// @param incarnation the process
+    /// A broker's heartbeat stream has opened: the process is live, and its metadata image contains
+    /// its registration.
     record StreamOpened(int nodeId, UUID incarnation) implements ControllerEvent {}
 
-    /// A heartbeat came in on an open stream.
-    ///
-    /// @param nodeId the broker
-    /// @param incarnation the process
-    /// @param heartbeat what the broker says
+    /// A heartbeat arrived on an open stream.
     record HeartbeatReceived(int nodeId, UUID incarnation, Heartbeat heartbeat)
             implements ControllerEvent {}
 
-    /// A heartbeat stream ended, for whatever reason.
-    ///
-    /// @param nodeId the broker
-    /// @param incarnation the process
+    /// A heartbeat stream has closed, for any reason.
     record StreamClosed(int nodeId, UUID incarnation) implements ControllerEvent {}
 
-    /// What a [ControllerEffect.Probe] met.
+    /// The result of a [ControllerEffect.Probe].
     ///
-    /// @param probeId as in the [ControllerEffect.Probe]
-    /// @param nodeId the broker
-    /// @param isRefused whether the connection was refused: nothing listens there
+    /// @param probeId the id from the effect
+    /// @param isRefused whether the connection was refused, which means that no process listens
+    ///   there
     record ProbeFinished(long probeId, int nodeId, boolean isRefused) implements ControllerEvent {}
 
     /// The result of a [ControllerEffect.Identify].
@@ -77,6 +67,7 @@ public sealed interface ControllerEvent {
     record IdentifyFinished(long probeId, IdentityProbeResult occupant)
             implements ControllerEvent {}
 
-    /// The periodic timer, every [ControllerSettings#tickMs] unless the node is in standby.
+    /// The periodic timer event, delivered every [ControllerSettings#tickMs] unless the controller
+    /// is in standby.
     record Tick() implements ControllerEvent {}
 }

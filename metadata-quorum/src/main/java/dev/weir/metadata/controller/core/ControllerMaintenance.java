@@ -13,28 +13,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 
-/// What the controller decides by itself: fencing, unfencing, and partitions that follow from it.
+/// Computes the metadata changes that the controller makes without a command: fencing and unfencing
+/// brokers, and the leader and ISR changes that follow.
 ///
-/// One call gives at most one batch; the controller calls until nothing is left. Every prefix of
-/// the batches is a state from which the next call goes on, so another controller can take over in
-/// between.
+/// Each call returns at most one batch, and the controller repeats the call until no work remains.
+/// The work can resume after any batch, so a controller failover in between is safe.
 final class ControllerMaintenance {
 
-    /// Records of one batch: far from [dev.weir.metadata.record.MetadataBatch#MAX_BYTES] at 60
-    /// bytes each.
+    /// The maximum number of records per batch. At about 60 bytes each, this is well below
+    /// [dev.weir.metadata.record.MetadataBatch#MAX_BYTES].
     static final int MAX_RECORDS = 4_000;
 
     private ControllerMaintenance() {}
 
-    /// The next batch of upkeep.
+    /// Returns the next batch of maintenance records, or an empty list if no work remains.
     ///
-    /// Sessions that ended together are all ended first; partitions are judged on what remains.
+    /// All expired brokers are fenced before any partition is evaluated, so elections consider only
+    /// the remaining brokers.
     ///
-    /// @param context its streams are without those that ended
-    /// @param expired brokers whose session ended
-    /// @param confirmed partitions whose leader was heard, so that no member has to recover any
-    ///   more
-    /// @return empty if nothing is left to do
+    /// @param context the current state; its connected brokers exclude the expired ones
+    /// @param expired the brokers whose session has ended
+    /// @param confirmed the partitions whose leader has acknowledged its leadership, so that their
+    ///   `recovering` list can be cleared
     static List<MetadataRecord> nextBatch(
             DecisionContext context,
             SortedSet<Integer> expired,
@@ -76,7 +76,7 @@ final class ControllerMaintenance {
         return records;
     }
 
-    /// Changes that bring partitions in line with who is live, at most `max`.
+    /// Returns at most `max` records that update leaders and ISRs to match the live brokers.
     static List<MetadataRecord> reconcilePartitions(DecisionContext context, int max) {
         var records = new ArrayList<MetadataRecord>();
         for (var topic : context.image().topics().all()) {
@@ -93,7 +93,8 @@ final class ControllerMaintenance {
         return records;
     }
 
-    /// The same for some partitions, of which nothing else changed.
+    /// Returns the records that update the leaders and ISRs of the given partitions only. For use
+    /// when nothing else has changed.
     static List<MetadataRecord> reconcilePartitions(
             DecisionContext context, SortedSet<TopicIdPartition> partitions) {
         var records = new ArrayList<MetadataRecord>();
@@ -108,8 +109,9 @@ final class ControllerMaintenance {
         return records;
     }
 
-    /// Replicas of a node whose directory is gone get another one before the node is unfenced; they
-    /// left ISR and ELR when the node registered.
+    /// Returns records that assign a new log directory to replicas whose directory the node no
+    /// longer has. They must precede unfencing. These replicas left the ISR and ELR when the node
+    /// registered.
     private static List<MetadataRecord> directoryReassignments(
             int nodeId, DecisionContext context, int max) {
         var broker = context.image().brokers().broker(nodeId).orElseThrow();

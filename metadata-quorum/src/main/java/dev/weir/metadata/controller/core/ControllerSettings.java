@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-/// The controller's times and limits.
+/// The controller's timeouts and limits.
 ///
-/// @param sessionTimeoutMs a broker silent for longer is fenced
-/// @param tickMs how often [ControllerEvent.Tick] is due; a later one is the controller's own pause
-/// @param reactivateDelayMs wait between a renounced activation and the next
-/// @param maxInFlightBatches proposals whose outcome is open
-/// @param maxInFlightBytes their bytes
-/// @param maxWaitingCommands commands that wait for the activation or for room in flight
-/// @param defaultPartitions partition count of a topic that names none
-/// @param maxPartitionsPerBatch partitions that one command may create
-/// @param maxReplicasPerBroker replicas that one broker may hold
+/// @param sessionTimeoutMs the time without a heartbeat after which a broker is fenced
+/// @param tickMs the interval of [ControllerEvent.Tick]; a late tick indicates that the controller
+///   itself was paused
+/// @param reactivateDelayMs the delay between an abandoned activation and the next
+/// @param maxInFlightBatches the maximum number of batches that are proposed but not yet applied
+/// @param maxInFlightBytes the maximum total size of those batches
+/// @param maxWaitingCommands the maximum number of commands queued for the activation or for
+///   in-flight capacity
+/// @param defaultPartitions the partition count of a topic that is created without one
+/// @param maxPartitionsPerBatch the maximum number of partitions that one command can create
+/// @param maxReplicasPerBroker the maximum number of replicas on one broker
 public record ControllerSettings(
         long sessionTimeoutMs,
         long tickMs,
@@ -23,7 +25,7 @@ public record ControllerSettings(
         int maxPartitionsPerBatch,
         int maxReplicasPerBroker) {
 
-    /// What we ship.
+    /// The production defaults.
     public static final ControllerSettings DEFAULT =
             new ControllerSettings(2_000, 250, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000);
 }

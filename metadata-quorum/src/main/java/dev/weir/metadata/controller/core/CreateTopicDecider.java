@@ -20,7 +20,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Decides [CreateTopic]. A repetition with the same topic id is answered as the first time.
+/// Handles [CreateTopic]: validates the name and configuration and assigns the replicas. A retry
+/// with the same topic id succeeds and returns the existing topic.
 final class CreateTopicDecider {
 
     private CreateTopicDecider() {}
@@ -40,7 +41,8 @@ final class CreateTopicDecider {
         var partitions = command.partitions().orElse(context.settings().defaultPartitions());
         if (partitions < 1) {
             return ControllerDecision.reject(
-                    Code.INVALID_PARTITIONS, "a topic with " + partitions + " partitions");
+                    Code.INVALID_PARTITIONS,
+                    "a topic needs at least 1 partition, but " + partitions + " were requested");
         }
         var configError = validateConfigs(command, context);
         if (configError.isPresent()) {
@@ -80,16 +82,19 @@ final class CreateTopicDecider {
                         command.topicId(), command.name(), 0, states));
     }
 
-    /// @param requested what cannot be had
+    /// Returns the rejection for a replication factor that the brokers cannot satisfy.
+    ///
+    /// @param requested describes the replication factor; becomes the start of the message
     static ControllerDecision rejectReplicationFactor(String requested, List<BrokerState> brokers) {
         var activeCount = brokers.stream().filter(DecisionContext::isActive).count();
         var liveSuffix = activeCount < brokers.size() ? ", " + activeCount + " of them live" : "";
         return ControllerDecision.reject(
                 Code.INVALID_REPLICATION_FACTOR,
-                requested + " with " + brokers.size() + " brokers" + liveSuffix);
+                requested + " is not possible with " + brokers.size() + " brokers" + liveSuffix);
     }
 
-    /// @return as many states as asked for; none if they would exceed a limit
+    /// Assigns replicas to `partitions` new partitions. Returns their states, or an empty list if a
+    /// limit would be exceeded.
     static List<PartitionState> placeAll(
             ReplicaPlacer placer,
             int partitions,
@@ -117,11 +122,11 @@ final class CreateTopicDecider {
     static ControllerDecision rejectLimitExceeded(ControllerSettings settings) {
         return ControllerDecision.reject(
                 Code.LIMIT_EXCEEDED,
-                "more than "
+                "partition limit exceeded: a request can create at most "
                         + settings.maxPartitionsPerBatch()
-                        + " partitions in one request, or more than "
+                        + " partitions, and a broker can hold at most "
                         + settings.maxReplicasPerBroker()
-                        + " replicas on one broker");
+                        + " replicas");
     }
 
     private static CommandResult result(TopicImage topic) {
@@ -134,7 +139,8 @@ final class CreateTopicDecider {
         if (error.isEmpty()
                 && TopicNameValidator.isInternal(command.name())
                 && !command.isInternal()) {
-            return Optional.of("Weir makes the topic '" + command.name() + "' itself");
+            return Optional.of(
+                    "the name '" + command.name() + "' is reserved for an internal topic");
         }
         return error;
     }

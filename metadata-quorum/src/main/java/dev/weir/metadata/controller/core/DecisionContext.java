@@ -14,16 +14,15 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.UUID;
 
-/// What decisions are made on: the same for equal histories. Deciders change none of it.
+/// The read-only state on which the controller bases a decision: the cluster metadata, and the
+/// liveness and health of the brokers. The same sequence of events always yields the same context.
 ///
-/// @param image the pending image: applied, plus everything proposed in this activation
-/// @param connectedBrokers brokers whose current incarnation has a live heartbeat stream
-/// @param unfitBrokers live brokers that should not lead: their work does not get done, or their
-///   clock cannot be right
-/// @param logEnds log ends that members of a recovery election reported
-/// @param faults what live nodes said of their replicas
-/// @param settings limits
-/// @param configValidator the keys that exist
+/// @param image the pending image: the applied metadata plus everything proposed in this activation
+/// @param connectedBrokers the brokers whose current incarnation has an open heartbeat stream
+/// @param unfitBrokers the live brokers that should not lead, because they are stalled or their
+///   clock is unreliable
+/// @param logEnds the log ends reported by the candidates of recovery elections
+/// @param faults the replica faults reported by live brokers
 record DecisionContext(
         ClusterImage image,
         SortedSet<Integer> connectedBrokers,
@@ -33,15 +32,16 @@ record DecisionContext(
         ControllerSettings settings,
         ConfigValidator configValidator) {
 
-    /// This context on another image.
+    /// Returns a copy of this context with a different image.
     DecisionContext with(ClusterImage next) {
         return new DecisionContext(
                 next, connectedBrokers, unfitBrokers, logEnds, faults, settings, configValidator);
     }
 
-    /// Brokers that may get new replicas: with a directory that works, those that are there first.
-    /// Replicas do not move by themselves, so a topic that is made while a broker is away would
-    /// have too few of them for good.
+    /// Returns the brokers that can receive new replicas: those with a working log directory,
+    /// active brokers first. Fenced brokers are included because replicas are never reassigned
+    /// automatically, so a topic created during an outage would otherwise have too few replicas
+    /// permanently.
     List<BrokerState> usableBrokers() {
         return image.brokers().all().stream()
                 .filter(BrokerState::hasUsableDirectory)
@@ -49,13 +49,13 @@ record DecisionContext(
                 .toList();
     }
 
-    /// Whether a broker is neither fenced nor about to stop.
+    /// Returns whether a broker is neither fenced nor shutting down.
     static boolean isActive(BrokerState broker) {
         return !broker.isFenced() && !broker.isShuttingDown();
     }
 
-    /// Whether a node is out for this partition until something brings it back: fenced, unknown, or
-    /// with a failed directory, or with a replica that it cannot use.
+    /// Returns whether a node's replica is unavailable: the node is fenced or unregistered, the log
+    /// directory has failed, or the replica is offline or lost.
     boolean isUnavailable(TopicIdPartition id, PartitionState partition, int nodeId) {
         return image.brokers().broker(nodeId).map(BrokerState::isFenced).orElse(true)
                 || fault(id, nodeId).filter(ReplicaFault.OFFLINE::equals).isPresent()
@@ -63,12 +63,12 @@ record DecisionContext(
                 || hasFailedDirectory(partition, nodeId);
     }
 
-    /// Whether files of the replica's log are missing or corrupt.
+    /// Returns whether files of the replica's log are missing or corrupt.
     boolean hasLostLog(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.LOST::equals).isPresent();
     }
 
-    /// Whether a running node holds files of the partition that only a salvage can use.
+    /// Returns whether a running node holds files of the partition that only a salvage can recover.
     boolean needsSalvage(TopicIdPartition id, int nodeId) {
         return connectedBrokers.contains(nodeId)
                 && (hasLostLog(id, nodeId)
@@ -82,7 +82,7 @@ record DecisionContext(
                 .filter(fault -> fault != ReplicaFault.SLOW || unfitBrokers.contains(nodeId));
     }
 
-    /// Whether the replica's disk takes no more records.
+    /// Returns whether the replica's disk is full.
     boolean isFull(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.FULL::equals).isPresent();
     }
@@ -92,7 +92,7 @@ record DecisionContext(
         return fault(id, nodeId).filter(ReplicaFault.SLOW::equals).isPresent();
     }
 
-    /// Whether the replica's directory failed.
+    /// Returns whether the replica's log directory has failed.
     boolean hasFailedDirectory(PartitionState partition, int nodeId) {
         return image.brokers()
                 .broker(nodeId)
@@ -100,13 +100,14 @@ record DecisionContext(
                 .orElse(false);
     }
 
-    /// Whether a node can serve this partition now: not gone, and its stream is up.
+    /// Returns whether a node can serve the partition now: its heartbeat stream is open and its
+    /// replica is not unavailable.
     boolean isLive(TopicIdPartition id, PartitionState partition, int nodeId) {
         return connectedBrokers.contains(nodeId) && !isUnavailable(id, partition, nodeId);
     }
 
-    /// Whether a live node should be given leadership: not about to stop, not stuck, not drained,
-    /// and nothing is wrong with its replica.
+    /// Returns whether a live node is a suitable leader: it is not shutting down, unfit or drained,
+    /// and its replica has no fault.
     boolean isFitToLead(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).isEmpty()
                 && !unfitBrokers.contains(nodeId)
@@ -117,12 +118,12 @@ record DecisionContext(
                         .orElse(false);
     }
 
-    /// Whether a node announced its stop.
+    /// Returns whether a node is in controlled shutdown.
     boolean isStopping(int nodeId) {
         return image.brokers().broker(nodeId).map(BrokerState::isShuttingDown).orElse(false);
     }
 
-    /// ISR members that a partition of this topic needs for `acks=all`.
+    /// Returns the minimum ISR size that the partition needs for `acks=all`.
     int minInsyncReplicas(UUID topicId, PartitionState partition) {
         return TopicReplicationConfig.minInsyncReplicas(
                 image.configs(), topicId, partition.replicas().size());

@@ -9,10 +9,11 @@ import dev.weir.metadata.record.RecordsDeleted;
 import java.util.ArrayList;
 import java.util.TreeSet;
 
-/// Decides [DeleteRecords], as much as one batch takes.
+/// Handles [DeleteRecords] by recording the deleted offset range of each partition, for as many
+/// partitions as fit in one metadata batch.
 ///
-/// Only the leader epoch that vouches for an offset may have it deleted: so whoever leads in a
-/// later one was elected on an image that has the deletion.
+/// A deletion is accepted only during the leader epoch in which the offset was validated. Every
+/// later leader is therefore elected on an image that contains the deletion.
 final class DeleteRecordsDecider {
 
     private DeleteRecordsDecider() {}

@@ -6,7 +6,8 @@ import dev.weir.metadata.record.TopicDeleted;
 
 import java.util.List;
 
-/// Decides [DeleteTopic].
+/// Handles [DeleteTopic]: removes the topic from the metadata, or rejects the command if the topic
+/// does not exist.
 final class DeleteTopicDecider {
 
     private DeleteTopicDecider() {}

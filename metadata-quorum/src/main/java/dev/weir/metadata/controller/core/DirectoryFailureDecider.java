@@ -10,12 +10,14 @@ import dev.weir.metadata.record.MetadataRecord;
 import java.util.ArrayList;
 import java.util.UUID;
 
-/// Decides [ReportFailedDirectory]. [RegisterBrokerDecider] restores what failed.
+/// Handles [ReportFailedDirectory] by marking a broker's log directory as failed.
+/// [RegisterBrokerDecider] restores failed directories.
 final class DirectoryFailureDecider {
 
     private DirectoryFailureDecider() {}
 
-    /// The partitions in the directory move their leaders in the same batch, as many as fit.
+    /// Marks the directory as failed and, in the same batch, elects new leaders for as many of its
+    /// partitions as fit.
     static ControllerDecision decide(ReportFailedDirectory command, DecisionContext context) {
         var stale = IncarnationValidator.validate(command.nodeId(), command.incarnation(), context);
         if (stale.isPresent()) {
@@ -24,7 +26,11 @@ final class DirectoryFailureDecider {
         var broker = context.image().brokers().broker(command.nodeId()).orElseThrow();
         if (!hasDirectory(broker, command.directoryId())) {
             return ControllerDecision.reject(
-                    Code.WRONG_DIRECTORY, "broker " + command.nodeId() + " has no such directory");
+                    Code.WRONG_DIRECTORY,
+                    "broker "
+                            + command.nodeId()
+                            + " has no log directory with id "
+                            + command.directoryId());
         }
         if (broker.failedDirectories().contains(command.directoryId())) {
             return ControllerDecision.accept(new CommandResult.Done());

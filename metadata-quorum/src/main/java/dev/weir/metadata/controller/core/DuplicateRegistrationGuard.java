@@ -109,7 +109,7 @@ final class DuplicateRegistrationGuard {
         brokers.all().forEach(broker -> observe(broker.registration(), live));
     }
 
-    /// Records a heartbeat. One of a process that is not registered is ignored.
+    /// Records a heartbeat. Heartbeats from unregistered processes are ignored.
     void onHeartbeat(int nodeId, UUID incarnation) {
         var liveness = processes.get(nodeId);
         if (liveness != null && liveness.incarnation.equals(incarnation)) {
@@ -148,7 +148,9 @@ final class DuplicateRegistrationGuard {
         if (attemptsByProbeId.size() >= MAX_ATTEMPTS) {
             var busy =
                     new CommandRejection(
-                            Code.BUSY, "too many registrations wait for the controller");
+                            Code.BUSY,
+                            "too many broker registrations are waiting for the controller; retry"
+                                    + " later");
             return new ControllerEffect.Reply(
                     attempt.received().commandId(), new CommandOutcome.Rejected(busy, 0));
         }

@@ -9,10 +9,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Replicas with which live nodes said that something is wrong, by node.
+/// Tracks the replicas that brokers have reported as faulty, for example offline, corrupt or on a
+/// full disk.
 ///
-/// Kept in memory only: a new controller hears them again. Owned by the controller; bounded by the
-/// replicas of the nodes, of each of which only the newest report is kept.
+/// The reports are kept in memory only, and brokers resend them to a new controller. Only each
+/// broker's latest report is kept, so the size is bounded by the number of replicas. Owned by the
+/// controller.
 final class FaultyReplicaTracker {
 
     private record Report(
@@ -25,9 +27,9 @@ final class FaultyReplicaTracker {
 
     private final TreeMap<Integer, Report> byNode = new TreeMap<>();
 
-    /// Keeps a report of the process that is registered.
+    /// Stores a report from the broker's registered process, unless a newer one is already stored.
     ///
-    /// @return whether it says something new
+    /// @return whether the known faults may have changed
     boolean put(ReportFaultyReplicas report) {
         var next =
                 new Report(report.incarnation(), report.number(), new TreeMap<>(report.faults()));
@@ -42,7 +44,7 @@ final class FaultyReplicaTracker {
                         || !last.faults().equals(next.faults());
     }
 
-    /// What the node's current process said of its replica.
+    /// Returns the fault that the given incarnation of the node reported for its replica, if any.
     Optional<ReplicaFault> faultOf(TopicIdPartition partition, int nodeId, UUID incarnation) {
         var report = byNode.get(nodeId);
         return report != null && report.incarnation().equals(incarnation)

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Decides [ReportFileConfigs]: merges a founding node's file into the [TopicDefaults]. A repeated
+/// Handles [ReportFileConfigs] by merging the topic defaults from a node's configuration file into
+/// the cluster-wide [TopicDefaults]. Only the cluster's founding nodes contribute: a repeated
 /// report, or one from a node that joined later, changes nothing.
 final class FileConfigReportDecider {
 
@@ -55,7 +56,7 @@ final class FileConfigReportDecider {
                 AlterConfigsDecider.records(CLUSTER, changes, context), new CommandResult.Done());
     }
 
-    /// A file without the key stands for the built-in default.
+    /// Merges a stored and a reported value. A missing value stands for the built-in default.
     private static Optional<String> merge(
             ConfigKey key, Optional<String> stored, Optional<String> reported) {
         var merged =

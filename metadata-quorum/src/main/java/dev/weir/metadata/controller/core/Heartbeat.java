@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-/// What a live broker says of itself, again and again.
+/// The status that a broker sends periodically to the active controller.
 ///
-/// @param metadataOffset offset of the image that it acts on
-/// @param oldestWorkMs age of its oldest unfinished flush or turn, measured through its worker
-///   pool; 0 if there is none
-/// @param isClockUnreliable whether its clock cannot be right: as a leader it would refuse records
-///   for their time, or stamp them with a wrong one
-/// @param networkStallMs for how long it has taken in nothing that comes on some of its
-///   connections: a disk that hangs holds up their thread
-/// @param gcPressure how much of its time it spends in garbage collection pauses
+/// @param metadataOffset the offset of the metadata image that the broker has applied
+/// @param oldestWorkMs the age of the oldest unfinished flush or mailbox run, measured through the
+///   worker pool, or 0 if there is none
+/// @param isClockUnreliable whether the broker's clock appears to be wrong, so that as a leader it
+///   would reject valid timestamps or assign wrong ones
+/// @param networkStallMs how long the broker has not read from some of its connections, because a
+///   hung disk blocks their thread
+/// @param gcPressure the share of time spent in garbage collection pauses
 public record Heartbeat(
         long metadataOffset,
         long oldestWorkMs,
@@ -18,7 +18,7 @@ public record Heartbeat(
         long networkStallMs,
         GcPressure gcPressure) {
 
-    /// Of a broker that hears, and whose clock is right.
+    /// Returns a heartbeat that reports no clock, network or garbage collection problem.
     public static Heartbeat of(long metadataOffset, long oldestWorkMs) {
         return new Heartbeat(metadataOffset, oldestWorkMs, false, 0, GcPressure.NORMAL);
     }

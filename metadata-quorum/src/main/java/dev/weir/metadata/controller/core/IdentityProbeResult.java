@@ -3,7 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import java.util.UUID;
 
-/// The result of asking an internal endpoint which broker process listens there.
+/// The result of a probe that checks which broker process, if any, is listening at an internal
+/// endpoint. The controller uses it to detect duplicate node ids and addresses.
 public sealed interface IdentityProbeResult {
 
     /// A broker process responded.

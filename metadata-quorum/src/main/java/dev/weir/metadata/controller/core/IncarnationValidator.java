@@ -6,12 +6,13 @@ import dev.weir.metadata.controller.core.CommandRejection.Code;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Whether the process that asks is the one that is registered.
+/// Checks that a command comes from the broker process (incarnation) that is currently registered
+/// for its node id.
 final class IncarnationValidator {
 
     private IncarnationValidator() {}
 
-    /// @return a refusal if it is not
+    /// Returns a rejection if the broker is unknown or a different incarnation is registered.
     static Optional<ControllerDecision> validate(
             int nodeId, UUID incarnation, DecisionContext context) {
         var broker = context.image().brokers().broker(nodeId);
@@ -24,6 +25,7 @@ final class IncarnationValidator {
                 : Optional.of(
                         ControllerDecision.reject(
                                 Code.STALE_INCARNATION,
-                                "another process of broker " + nodeId + " is registered"));
+                                "stale incarnation: another process is registered as broker "
+                                        + nodeId));
     }
 }

@@ -10,12 +10,13 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Decides [ReportIncompleteLeader]: a leader that lacks committed records leaves ISR and ELR, and
-/// who has them leads. The old leader fills up by following.
+/// Handles [ReportIncompleteLeader] by removing a leader that lacks committed records from the ISR
+/// and ELR, and electing the follower that reported it. The former leader then catches up as a
+/// follower.
 ///
-/// Only a member of ISR or ELR is heeded: while it is one, it holds the high watermark where it is,
-/// so nothing is lost with the leader. Without a member's seat it may be behind itself, and what
-/// the leader has committed since counts as well: then an operator has to choose.
+/// Only reports from ISR or ELR members are accepted. Such a member keeps the high watermark from
+/// advancing, so demoting the leader loses nothing. Any other replica may itself lack records that
+/// the leader has committed since, so an operator has to choose.
 final class IncompleteLeaderDemotion {
 
     private IncompleteLeaderDemotion() {}
@@ -33,19 +34,23 @@ final class IncompleteLeaderDemotion {
         if (rejection.isPresent()) {
             return rejection.get();
         }
-        // A leader's registration raises the epoch: the epoch stands for its process as well.
+        // Re-registering the leader raises the leader epoch, so the epoch also identifies the
+        // leader's process.
         var state = known.get();
         if (state.leader().isEmpty() || state.leaderEpoch() != command.leaderEpoch()) {
             return ControllerDecision.reject(
                     Code.FENCED_LEADER_EPOCH,
-                    "leader epoch " + state.leaderEpoch() + ", not " + command.leaderEpoch());
+                    "leader epoch "
+                            + command.leaderEpoch()
+                            + " has no current leader; the partition is at leader epoch "
+                            + state.leaderEpoch());
         }
         var isMember =
                 state.isr().contains(command.nodeId()) || state.elr().contains(command.nodeId());
         if (!isMember || state.isLedBy(command.nodeId())) {
             return ControllerDecision.reject(
                     Code.INELIGIBLE_REPLICA,
-                    "node " + command.nodeId() + " is no other member of ISR or ELR");
+                    "node " + command.nodeId() + " is not a follower in the ISR or ELR");
         }
         var next =
                 PartitionTransitions.asSingleChange(

@@ -3,8 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.controller.core.ControllerCommand.ReportLogEnds;
 
-/// Decides [ReportLogEnds]: whether the report counts. The controller keeps it in
-/// [ReportedLogEnds].
+/// Handles [ReportLogEnds], in which a broker reports its log end offsets after an unclean restart.
+/// Accepted reports are stored in [ReportedLogEnds] for leader elections.
 final class LogEndReportDecider {
 
     private LogEndReportDecider() {}
@@ -14,7 +14,7 @@ final class LogEndReportDecider {
                 .orElseGet(() -> ControllerDecision.accept(new CommandResult.Done()));
     }
 
-    /// Keeps what speaks of a partition that still waits for the node.
+    /// Stores the log ends of those partitions in which the node is still `recovering`.
     static void record(ReportLogEnds command, DecisionContext context) {
         command.ends()
                 .forEach(

@@ -9,24 +9,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// Brings one partition in line with who is live: who leads, and who must leave the ISR (ADR 0011).
+/// Computes a partition's leader and ISR from the set of live brokers (ADR 0011).
 ///
-/// 1. Fenced members leave the ISR only while a member with a live stream stays in it; members that
-///    announced their stop, or are slow, leave it while it keeps min.insync.replicas without them;
-///    members whose disks are full leave it while another one can lead.
-/// 2. A leader that is gone is followed by a live ISR member.
-/// 3. Without one, a live ELR member leads, becomes the ISR, and the old ISR goes to the ELR,
-///    unless the minimum is 1.
-/// 4. Without that either, both stay as they are; the first member to return leads.
-/// 5. When ISR and ELR are both empty, the longest log of those that an unclean restart dropped
-///    leads, once all of them are live.
+/// 1. Fenced members leave the ISR only if a live member remains in it. Members that are shutting
+///    down or slow leave only if the ISR keeps `min.insync.replicas` members. Members with a full
+///    disk leave only if another member can lead.
+/// 2. An unavailable leader is replaced by a live ISR member.
+/// 3. If there is none, a live ELR member becomes the leader and the only ISR member. The old ISR
+///    moves to the ELR, unless `min.insync.replicas` is 1.
+/// 4. If there is none either, the ISR and ELR stay unchanged, and the first member to return
+///    becomes the leader.
+/// 5. If the ISR and ELR are both empty, the candidates are the replicas that were removed after an
+///    unclean restart. Once all of them are live, the one with the longest log becomes the leader.
 final class PartitionLeaderElector {
 
     private PartitionLeaderElector() {}
 
-    /// The state that the partition should have.
-    ///
-    /// @return empty if it has it
+    /// Returns the state that the partition should change to, or empty if no change is needed.
     static Optional<PartitionState> reconcile(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var next = targetState(id, partition, context);
@@ -41,7 +40,8 @@ final class PartitionLeaderElector {
                 : Optional.of(PartitionTransitions.asSingleChange(partition, next));
     }
 
-    /// As [#reconcile], but without counting epochs as one change.
+    /// Returns the state that the partition should have. Unlike [#reconcile], does not adjust the
+    /// epochs to form a single change.
     static PartitionState targetState(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var liveIsr = live(id, partition, partition.isr(), context);
@@ -72,9 +72,9 @@ final class PartitionLeaderElector {
                 : partition;
     }
 
-    /// Takes those whose directory failed or whose log is lost from ISR and ELR, because what they
-    /// will hold when it is restored is not certain. Only where another member leads: it may be the
-    /// last hope.
+    /// Removes replicas with a failed directory or a lost log from the ISR and ELR, because their
+    /// contents after a restore are uncertain. Call it only if another member can lead; otherwise
+    /// such a replica may be the last copy.
     private static PartitionState withoutFailed(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var next = partition;
@@ -86,7 +86,8 @@ final class PartitionLeaderElector {
         return next;
     }
 
-    /// An ISR that is large enough needs no ELR, and a leader commits nothing while there is one.
+    /// Clears the ELR if the ISR has reached its minimum size. The ELR is then unnecessary, and a
+    /// leader commits nothing while it is non-empty.
     private static PartitionState clearElrIfMinIsrMet(
             PartitionState partition, int minInsyncReplicas) {
         return partition.elr().isEmpty() || partition.isr().size() < minInsyncReplicas
@@ -94,7 +95,7 @@ final class PartitionLeaderElector {
                 : PartitionTransitions.withoutElr(partition);
     }
 
-    /// Takes the gone members from the ISR.
+    /// Removes failed, unavailable, full, slow and stopping members from the ISR, where permitted.
     private static PartitionState shrinkIsr(
             TopicIdPartition id,
             PartitionState partition,
@@ -113,8 +114,8 @@ final class PartitionLeaderElector {
                 : PartitionTransitions.withIsr(next, staying, minInsyncReplicas);
     }
 
-    /// A member whose disk is full leaves while another one can go on: every produce would wait for
-    /// it until it counts as too far behind.
+    /// Removes members with a full disk if another member can lead. Otherwise every produce request
+    /// would wait until they fall out of sync.
     private static List<Integer> withoutFull(
             TopicIdPartition id,
             List<Integer> members,
@@ -144,8 +145,8 @@ final class PartitionLeaderElector {
                 .anyMatch(n -> context.isLive(id, partition, n) && context.isFitToLead(id, n));
     }
 
-    /// Members about to stop leave while enough others stay: otherwise every produce would wait for
-    /// a process that has ended until its session is over.
+    /// Removes members that are shutting down if enough others remain. Otherwise every produce
+    /// request would wait for an exited process until its session ends.
     private static List<Integer> withoutStopping(
             TopicIdPartition id,
             List<Integer> members,
@@ -170,7 +171,7 @@ final class PartitionLeaderElector {
         if (context.isFitToLead(id, leader) || !context.isLive(id, before, leader)) {
             return next;
         }
-        // A stuck or stopping leader hands over only to a member that is neither.
+        // An unfit or stopping leader is replaced only by a member that is fit to lead.
         return liveIsr.stream()
                 .filter(node -> context.isFitToLead(id, node))
                 .findFirst()
@@ -178,7 +179,8 @@ final class PartitionLeaderElector {
                 .orElse(next);
     }
 
-    /// A leader whose stream is merely down is judged when its session ends, not before.
+    /// Returns whether the partition has an available leader. A leader whose heartbeat stream has
+    /// closed remains available until its session ends.
     private static boolean hasAvailableLeader(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
         return partition.leader().isPresent()
@@ -193,7 +195,7 @@ final class PartitionLeaderElector {
         return nodes.stream().filter(node -> context.isLive(id, partition, node)).toList();
     }
 
-    /// The first that is fit, in the order of the replicas; the first at all if none is.
+    /// Returns the first node in replica order that is fit to lead, or the first node if none is.
     private static int bestCandidate(
             TopicIdPartition id, List<Integer> live, DecisionContext context) {
         return live.stream()

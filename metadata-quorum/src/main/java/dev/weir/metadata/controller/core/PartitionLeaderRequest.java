@@ -8,13 +8,11 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.Optional;
 import java.util.UUID;
 
-/// What a request of a partition's leader rests on; the same checks for all of them.
+/// The fields that identify the sender in every command from a partition leader to the controller,
+/// with the checks that reject stale leaders.
 ///
-/// @param partition which one
-/// @param leaderId the asking leader
-/// @param leaderIncarnation the asking process
-/// @param leaderEpoch the epoch it leads in
-/// @param partitionEpoch the partition epoch it has seen
+/// @param leaderEpoch the epoch in which the sender is the leader
+/// @param partitionEpoch the latest partition epoch that the sender has seen
 record PartitionLeaderRequest(
         TopicIdPartition partition,
         int leaderId,
@@ -22,7 +20,8 @@ record PartitionLeaderRequest(
         int leaderEpoch,
         int partitionEpoch) {
 
-    /// @return a refusal if the request rests on something that is no longer so
+    /// Returns a rejection if the partition does not exist, or the incarnation, leader or epochs
+    /// are not current.
     Optional<ControllerDecision> validate(DecisionContext context) {
         var state = context.image().topics().partition(partition);
         if (state.isEmpty()) {
@@ -39,7 +38,7 @@ record PartitionLeaderRequest(
                 .or(() -> validateEpochs(state.get()));
     }
 
-    /// The partition's state; only after [#validate] found nothing.
+    /// Returns the partition's state. Call it only after [#validate] has returned empty.
     PartitionState state(DecisionContext context) {
         return context.image().topics().partition(partition).orElseThrow();
     }
@@ -49,16 +48,21 @@ record PartitionLeaderRequest(
             return Optional.of(
                     ControllerDecision.reject(
                             Code.FENCED_LEADER_EPOCH,
-                            "leader epoch " + state.leaderEpoch() + ", not " + leaderEpoch));
+                            "node "
+                                    + leaderId
+                                    + " is not the current leader in epoch "
+                                    + leaderEpoch
+                                    + "; the partition is at leader epoch "
+                                    + state.leaderEpoch()));
         }
         return state.partitionEpoch() == partitionEpoch
                 ? Optional.empty()
                 : Optional.of(
                         ControllerDecision.reject(
                                 Code.STALE_PARTITION_EPOCH,
-                                "partition epoch "
-                                        + state.partitionEpoch()
-                                        + ", not "
-                                        + partitionEpoch));
+                                "the request has partition epoch "
+                                        + partitionEpoch
+                                        + ", but the current one is "
+                                        + state.partitionEpoch()));
     }
 }

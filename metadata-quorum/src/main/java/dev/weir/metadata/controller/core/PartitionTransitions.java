@@ -7,17 +7,18 @@ import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// The next state of one partition: how ISR, ELR and leader move together.
+/// Pure functions that change the leader, ISR and ELR of a [PartitionState] while preserving its
+/// invariants.
 ///
-/// The methods may be chained: a change of leader raises the leader epoch, none raises the
-/// partition epoch. [#asSingleChange] then counts them as one change, and alone raises the
-/// partition epoch.
+/// Calls can be chained. A leader change raises the leader epoch, but only [#asSingleChange], which
+/// ends the chain, raises the partition epoch.
 final class PartitionTransitions {
 
     private PartitionTransitions() {}
 
-    /// The ISR becomes `isr`. While it is below `minInsyncReplicas`, those who left it enter the
-    /// ELR; reaching the minimum clears the ELR (KIP-966). Members of the new ISR recover no more.
+    /// Sets the ISR. If it is smaller than `minInsyncReplicas`, the removed members move to the
+    /// ELR; otherwise the ELR is cleared (KIP-966). Members of the new ISR are no longer
+    /// `recovering`.
     static PartitionState withIsr(
             PartitionState before, Collection<Integer> isr, int minInsyncReplicas) {
         var newIsr = inReplicaOrder(before, isr);
@@ -36,7 +37,7 @@ final class PartitionTransitions {
         return withMembers(before, newIsr, elr, recovering);
     }
 
-    /// A node leaves ISR and ELR without entering anything.
+    /// Removes a node from the ISR, the ELR and the `recovering` list.
     static PartitionState withoutReplica(PartitionState before, int nodeId) {
         return withMembers(
                 before,
@@ -45,7 +46,8 @@ final class PartitionTransitions {
                 minus(before.recovering(), nodeId));
     }
 
-    /// A node that was in ISR or ELR leaves them, but is remembered for a recovery election.
+    /// Moves a node from the ISR or ELR to the `recovering` list, which makes it a candidate for a
+    /// recovery election.
     static PartitionState markRecovering(PartitionState before, int nodeId) {
         var recovering =
                 before.replicas().stream()
@@ -55,8 +57,8 @@ final class PartitionTransitions {
                 before, minus(before.isr(), nodeId), minus(before.elr(), nodeId), recovering);
     }
 
-    /// `nodeId` alone is the ISR and leads; the old ISR joins the ELR, unless one replica is enough
-    /// to commit without them.
+    /// Makes `nodeId` the leader and only ISR member. The old ISR moves to the ELR, unless
+    /// `minInsyncReplicas` is 1, in which case the ELR is cleared.
     static PartitionState electFromElr(PartitionState before, int nodeId, int minInsyncReplicas) {
         List<Integer> elr =
                 minInsyncReplicas <= 1
@@ -72,19 +74,21 @@ final class PartitionTransitions {
         return withLeader(next, OptionalInt.of(nodeId));
     }
 
-    /// `nodeId` alone is the ISR and leads; nobody else is remembered. It may lack what was
-    /// committed.
+    /// Makes `nodeId` the leader and only ISR member, and clears the ELR and the `recovering` list.
+    /// The new leader may lack committed records.
     static PartitionState electUnclean(PartitionState before, int nodeId) {
         var next = withMembers(withoutLeader(before), List.of(nodeId), List.of(), List.of());
         return markEpochUnclean(withLeader(next, OptionalInt.of(nodeId)));
     }
 
-    /// As [#withLeader], but whoever leads from now on may lack what was committed before.
+    /// Like [#withLeader], but records that leaders from this epoch on may lack previously
+    /// committed records.
     static PartitionState withUncleanLeader(PartitionState before, OptionalInt leader) {
         return markEpochUnclean(withLeader(before, leader));
     }
 
-    /// The leader epoch of `state` is one that records of earlier epochs may not have reached.
+    /// Marks the current leader epoch as unclean: its leader may lack records committed in earlier
+    /// epochs.
     private static PartitionState markEpochUnclean(PartitionState state) {
         return new PartitionState(
                 state.replicas(),
@@ -100,7 +104,7 @@ final class PartitionTransitions {
                 state.deleted());
     }
 
-    /// Another leader, or none, in a new leader epoch.
+    /// Sets or clears the leader and raises the leader epoch.
     static PartitionState withLeader(PartitionState before, OptionalInt leader) {
         return new PartitionState(
                 before.replicas(),
@@ -116,17 +120,18 @@ final class PartitionTransitions {
                 before.deleted());
     }
 
-    /// The ELR is forgotten; ISR, leader and recovering members stay.
+    /// Clears the ELR.
     static PartitionState withoutElr(PartitionState before) {
         return withMembers(before, before.isr(), List.of(), before.recovering());
     }
 
-    /// Nobody is waited for any more.
+    /// Clears the `recovering` list.
     static PartitionState withoutRecovering(PartitionState before) {
         return withMembers(before, before.isr(), before.elr(), List.of());
     }
 
-    /// Whether members count by their durable ends only once a leader has proven those.
+    /// Sets `fsyncUnproven`, which is true from a change to `durability=fsync` until the leader
+    /// confirms that all members have flushed.
     static PartitionState withFsyncUnproven(PartitionState before, boolean fsyncUnproven) {
         return new PartitionState(
                 before.replicas(),
@@ -142,8 +147,8 @@ final class PartitionTransitions {
                 before.deleted());
     }
 
-    /// `after` as the one change that follows `before`: partition epoch one above, leader epoch at
-    /// most one above.
+    /// Returns `after` as a single change to `before`: the partition epoch rises by one and the
+    /// leader epoch by at most one.
     static PartitionState asSingleChange(PartitionState before, PartitionState after) {
         return new PartitionState(
                 after.replicas(),
@@ -159,12 +164,12 @@ final class PartitionTransitions {
                 after.deleted());
     }
 
-    /// `nodes` in the order of the replicas.
+    /// Returns `nodes` sorted in the order of the partition's replica list.
     static List<Integer> inReplicaOrder(PartitionState partition, Collection<Integer> nodes) {
         return partition.replicas().stream().filter(nodes::contains).toList();
     }
 
-    /// Replicas do not move while leadership does: the leader leaves before its ISR seat does.
+    /// Clears the leader without raising the leader epoch, so that it can be removed from the ISR.
     private static PartitionState withoutLeader(PartitionState before) {
         return new PartitionState(
                 before.replicas(),
@@ -180,7 +185,8 @@ final class PartitionTransitions {
                 before.deleted());
     }
 
-    /// A leader that is not in the new ISR is dropped with its seat; the caller elects another.
+    /// Replaces the member lists. Clears the leader if it is not in the new ISR; the caller must
+    /// then elect another.
     private static PartitionState withMembers(
             PartitionState before, List<Integer> isr, List<Integer> elr, List<Integer> recovering) {
         var leads = before.leader().isPresent() && isr.contains(before.leader().getAsInt());

@@ -11,24 +11,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What one activation has proposed and not yet seen applied, and the image that results from it.
+/// Tracks the metadata batches that the active controller has proposed but not yet seen applied,
+/// the responses that wait for them, and the metadata image that they will produce.
 ///
-/// **Invariant:** [#image] is the image of the activation plus all batches proposed since, in
-/// order; batches apply in that order or the activation is given up. Owned by [ActiveController].
+/// **Invariant:** [#image] is the image at activation plus all batches proposed since, in order.
+/// Batches are applied in that order, or the activation is abandoned. Owned by [ActiveController].
 final class PendingProposals {
 
-    /// What a caller will be told.
+    /// A response that is withheld until a batch has been applied.
     sealed interface DeferredReply {
 
-        /// The caller.
+        /// Returns the id of the command to respond to.
         long commandId();
 
-        /// Its outcome.
+        /// Returns the outcome to send.
         ///
-        /// @param metadataOffset the image that shows it
+        /// @param metadataOffset the offset of an image that reflects the outcome
         CommandOutcome outcome(long metadataOffset);
 
-        /// It worked.
+        /// The response to an accepted command.
         record Commit(long commandId, CommandResult result) implements DeferredReply {
             @Override
             public CommandOutcome outcome(long metadataOffset) {
@@ -36,7 +37,7 @@ final class PendingProposals {
             }
         }
 
-        /// It was refused.
+        /// The response to a rejected command.
         record Reject(long commandId, CommandRejection rejection) implements DeferredReply {
             @Override
             public CommandOutcome outcome(long metadataOffset) {
@@ -45,12 +46,11 @@ final class PendingProposals {
         }
     }
 
-    /// A proposed batch.
+    /// A batch that is proposed but not yet applied.
     ///
-    /// @param seq its sequence number
-    /// @param encodedBytes its size
-    /// @param proposers callers that it is for: at most one
-    /// @param attached callers that only wait for it, because their answers rest on it
+    /// @param proposers the response to the command that produced the batch, if any
+    /// @param attached the responses to commands that wrote nothing, but were decided on an image
+    ///   that includes the batch
     private record InFlight(
             long seq,
             int encodedBytes,
@@ -64,7 +64,7 @@ final class PendingProposals {
     private long lastSeq;
     private long inFlightBytes;
 
-    /// @param image the image right after the activation
+    /// Starts from `image`, the image immediately after the activation.
     PendingProposals(ClusterImage image, ControllerSettings settings) {
         this.image = image;
         this.settings = settings;
@@ -79,20 +79,20 @@ final class PendingProposals {
         return activationId;
     }
 
-    /// Whether another batch may be proposed, whatever its size.
+    /// Returns whether the in-flight limits allow another batch of the maximum size.
     boolean hasCapacity() {
         return inFlight.size() < settings.maxInFlightBatches()
                 && inFlightBytes + MetadataBatch.MAX_BYTES <= settings.maxInFlightBytes();
     }
 
-    /// The batch that would come next; proposing it is another step.
+    /// Builds the batch with the next sequence number, without proposing it.
     ///
-    /// @param author who asked for it, if anybody did
+    /// @param author the author of the change, if any
     MetadataBatch nextBatch(List<MetadataRecord> records, Optional<MetadataChangeAuthor> author) {
         return new MetadataBatch(activationId, lastSeq + 1, records, author);
     }
 
-    /// Takes `batch` into the pending image.
+    /// Marks `batch` as in flight and applies it to the pending image.
     void propose(MetadataBatch batch, int encodedBytes, DeferredReply... proposers) {
         image = image.with(batch.records());
         lastSeq = batch.seq();
@@ -101,9 +101,9 @@ final class PendingProposals {
                 new InFlight(batch.seq(), encodedBytes, List.of(proposers), new ArrayList<>()));
     }
 
-    /// Lets `answer` wait for the newest proposal.
+    /// Defers `reply` until the latest proposal has been applied.
     ///
-    /// @return whether there is one; otherwise everything it rests on has applied
+    /// @return false if no proposal is in flight, in which case the reply can be sent at once
     boolean attach(DeferredReply reply) {
         if (inFlight.isEmpty()) {
             return false;
@@ -118,13 +118,18 @@ final class PendingProposals {
                 && seq <= inFlight.getLast().seq();
     }
 
-    /// The oldest proposal applied.
+    /// Removes the oldest proposal, which has been applied, and returns the responses that can now
+    /// be sent.
     ///
-    /// @return whom to answer
+    /// @throws IllegalStateException if `seq` is not the oldest proposal
     List<DeferredReply> onApplied(long seq) {
         var first = inFlight.poll();
         if (first == null || first.seq() != seq) {
-            throw new IllegalStateException("batch " + seq + " applied, in flight first " + first);
+            throw new IllegalStateException(
+                    "batch "
+                            + seq
+                            + " was applied out of order; the oldest batch in flight is "
+                            + first);
         }
         inFlightBytes -= first.encodedBytes();
         var replies = new ArrayList<>(first.proposers());
@@ -132,7 +137,7 @@ final class PendingProposals {
         return replies;
     }
 
-    /// Callers whose proposals may or may not count.
+    /// Returns the ids of the commands whose batches are in flight and may or may not be committed.
     List<Long> proposerIds() {
         return inFlight.stream()
                 .flatMap(b -> b.proposers().stream())
@@ -140,7 +145,7 @@ final class PendingProposals {
                 .toList();
     }
 
-    /// Callers who proposed nothing.
+    /// Returns the ids of the waiting commands that proposed nothing.
     List<Long> attachedIds() {
         return inFlight.stream()
                 .flatMap(b -> b.attached().stream())

@@ -13,26 +13,28 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Gives leaderships back to preferred leaders, from time to time, as Kafka does: a node that was
-/// away leads nothing, and nothing else would ever change that.
+/// Periodically moves partition leadership back to the preferred replicas, like Kafka's automatic
+/// leader rebalancing. Without it, a restarted broker would never lead again.
 ///
-/// A node gets back what it can lead once more than a share of its partitions is led elsewhere; one
-/// that is stuck, stopping or drained gets nothing. Owned by the controller.
+/// A broker regains its leaderships once other brokers lead more than a configured percentage of
+/// the partitions for which it is preferred. Brokers that are unfit, shutting down or drained are
+/// skipped. Owned by the controller.
 final class PreferredLeaderBalancer {
 
     private long lastCheckMs;
 
-    /// The first check comes one interval from now: nodes come back one after the other.
+    /// Schedules the first check one interval from now, to give all brokers time to reconnect.
     void start(long nowMs) {
         lastCheckMs = nowMs;
     }
 
-    /// Whether a check is due, before a context is made for it.
+    /// Returns whether a check is due, so that the caller can avoid building a context.
     boolean isDue(ClusterImage image, long nowMs) {
         return nowMs - lastCheckMs >= LeaderBalanceConfig.imbalanceCheckMs(image.configs());
     }
 
-    /// @return changes for one batch; what it cannot take waits for the next tick
+    /// Returns at most one batch of leader changes if a check is due. Any remainder is handled on
+    /// the next tick.
     List<MetadataRecord> tick(DecisionContext context, long nowMs) {
         if (!isDue(context.image(), nowMs)) {
             return List.of();
@@ -65,7 +67,7 @@ final class PreferredLeaderBalancer {
         return records;
     }
 
-    /// Nodes of whose partitions too many are led elsewhere.
+    /// Returns the brokers whose leader imbalance exceeds the configured percentage.
     private static SortedSet<Integer> imbalancedBrokers(DecisionContext context) {
         var preferred = new TreeMap<Integer, Integer>();
         var ledElsewhere = new TreeMap<Integer, Integer>();

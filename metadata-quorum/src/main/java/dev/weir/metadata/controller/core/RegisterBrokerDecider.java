@@ -26,27 +26,28 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Decides [RegisterBroker]: one process of a node replaces the one before.
+/// Handles [RegisterBroker]: registers a new broker process in place of the previous one with the
+/// same node id, and updates the partitions that have a replica on it.
 ///
-/// In the same batch every partition that the node led gets a new epoch, so that nothing the old
-/// process still does can count; a replica whose directory is gone, or whose page cache did not
-/// survive where the topic relied on it, leaves ISR and ELR (KIP-966, KIP-858).
+/// All of the following happens in one metadata batch:
 ///
-/// A process that has a failed directory open says that an operator gave it back: it is restored in
-/// the same batch. What it holds is not certain, so the replica leaves ISR and ELR wherever another
-/// member has everything. Where there is none it stays, and may lead with what it kept: an unclean
-/// election, which the partition remembers.
-///
-/// Directories that a later process of the node has used are copies from before that, and lack what
-/// was written since: they leave in the same way. But what others have of it is not given up. The
-/// same goes for one that an earlier process had to do without.
-///
-/// A directory that this process has to do without counts as failed until one has it again.
+/// - Every partition that the node led gets a new leader epoch, which fences the old process.
+/// - A replica leaves the ISR and ELR if its log directory is missing, or if the topic relied on
+///   the page cache and the machine has rebooted (KIP-966, KIP-858).
+/// - A failed directory is restored if the process has it open, which means that an operator
+///   re-enabled it. Its contents are uncertain, so its replicas leave the ISR and ELR wherever
+///   another member is complete. Otherwise the replica stays and may become the leader, which the
+///   partition records as an unclean election.
+/// - Directories that are outdated copies, or that were unavailable to an earlier process, lack
+///   recent writes. Their replicas leave the ISR and ELR in the same way, but no unclean election
+///   is recorded, so other replicas do not discard their records.
+/// - A directory that is unavailable to this process is marked as failed until a later process
+///   registers with it.
 final class RegisterBrokerDecider {
 
     private RegisterBrokerDecider() {}
 
-    /// Decides [ControllerCommand.GetRegistration].
+    /// Handles [ControllerCommand.GetRegistration].
     static ControllerDecision currentRegistration(int nodeId, DecisionContext context) {
         var failed =
                 context.image().brokers().broker(nodeId).stream()
@@ -56,7 +57,8 @@ final class RegisterBrokerDecider {
                 new CommandResult.CurrentRegistration(registrationNumber(nodeId, context), failed));
     }
 
-    /// Whether [#decide] responds to the command without registering a new process.
+    /// Returns whether the command is a retry or is stale, so that [#decide] would not register a
+    /// new process.
     static boolean isRepeatedOrStale(RegisterBroker command, BrokersImage brokers) {
         return brokers.broker(command.nodeId())
                 .map(BrokerState::registration)
@@ -77,9 +79,9 @@ final class RegisterBrokerDecider {
         if (level < command.weirVersionMin() || level > command.weirVersionMax()) {
             return ControllerDecision.reject(
                     Code.UNSUPPORTED_VERSION,
-                    "the cluster runs at level "
+                    "the cluster's weir.version is "
                             + level
-                            + ", the build supports "
+                            + ", but this build supports only "
                             + command.weirVersionMin()
                             + " to "
                             + command.weirVersionMax());
@@ -88,7 +90,8 @@ final class RegisterBrokerDecider {
         if (conflictingOwner.isPresent()) {
             return ControllerDecision.reject(
                     Code.WRONG_DIRECTORY,
-                    "a directory of this broker is registered by broker " + conflictingOwner.get());
+                    "a log directory of this broker is already registered by broker "
+                            + conflictingOwner.get());
         }
         var known = context.image().brokers().broker(command.nodeId());
         if (known.isPresent() && known.get().incarnation().equals(command.incarnation())) {
@@ -98,10 +101,10 @@ final class RegisterBrokerDecider {
         if (command.replacesRegistration() != registrationNumber(command.nodeId(), context)) {
             return ControllerDecision.reject(
                     Code.STALE_REGISTRATION,
-                    "registration "
-                            + registrationNumber(command.nodeId(), context)
-                            + " is current, not "
-                            + command.replacesRegistration());
+                    "cannot replace registration "
+                            + command.replacesRegistration()
+                            + ": the current registration is "
+                            + registrationNumber(command.nodeId(), context));
         }
         return register(command, context);
     }
@@ -173,7 +176,8 @@ final class RegisterBrokerDecider {
         return PartitionLeaderElector.targetState(id, next, registered);
     }
 
-    /// What becomes of directories that had failed, and of those that are not there now.
+    /// Returns the records that mark offline directories as failed and restore previously failed
+    /// ones.
     private static List<MetadataRecord> directoryChanges(
             RegisterBroker command, DecisionContext context) {
         var changes = new ArrayList<MetadataRecord>();
@@ -199,7 +203,8 @@ final class RegisterBrokerDecider {
         return possiblyIncomplete;
     }
 
-    /// Whether the process that was registered last is none that the directories know.
+    /// Returns whether the directories are an outdated copy, because they have no record of the
+    /// last registered incarnation.
     private static boolean isStaleCopy(RegisterBroker command, DecisionContext context) {
         var known = context.image().brokers().broker(command.nodeId());
         return !command.lastIncarnations().isEmpty()
@@ -207,8 +212,8 @@ final class RegisterBrokerDecider {
                 && !command.lastIncarnations().contains(known.get().incarnation());
     }
 
-    /// Directories of the process that hold what may not be on their disks. One that only was not
-    /// there had been left in order, or says itself that it had failed.
+    /// Returns the usable directories whose data may not be on disk. A directory that was only
+    /// missing is excluded: it was either closed cleanly or records its own failure.
     private static SortedSet<UUID> unprovenDirectories(
             RegisterBroker command, DecisionContext context) {
         var unproven = new TreeSet<>(failedBefore(command, context));
@@ -219,8 +224,9 @@ final class RegisterBrokerDecider {
         return unproven;
     }
 
-    /// Whether the process does not take for durable what is in memory only: it knows of the
-    /// failure, the directory was away, or the memory is of another boot.
+    /// Returns whether a failed directory can be restored, which requires that the process does not
+    /// mistake cached data for durable data. That holds if it knows of the failure, the directory
+    /// was missing, or the machine has rebooted.
     private static boolean isRestored(UUID directory, RegisterBroker command) {
         return command.unprovenDirectories().contains(directory)
                 || command.staleDirectories().contains(directory)
@@ -241,13 +247,13 @@ final class RegisterBrokerDecider {
                 .anyMatch(node -> node != nodeId && !context.hasFailedDirectory(state, node));
     }
 
-    /// Whether a member that was dropped after a failure may have more than this one: then the
-    /// longer log is to lead.
+    /// Returns whether another replica is `recovering`. It may have more records than this one, in
+    /// which case the longer log must be elected.
     private static boolean hasOtherRecoveringReplica(PartitionState state, int nodeId) {
         return state.recovering().stream().anyMatch(node -> node != nodeId);
     }
 
-    /// Whether records that were acknowledged from the page cache may be lost on this node.
+    /// Returns whether this node may have lost records that were acknowledged from the page cache.
     private static boolean isUnclean(
             UUID topicId, PartitionState state, RegisterBroker command, DecisionContext context) {
         var countsAsFsync =

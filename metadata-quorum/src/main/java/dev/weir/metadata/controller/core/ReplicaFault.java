@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-/// What is wrong with a replica on a node that lives.
+/// A problem that a running broker reports to the controller about one of its replicas.
 public enum ReplicaFault {
-    /// Its log cannot be used: it counts as gone.
+    /// The log cannot be used. The replica is treated as unavailable.
     OFFLINE,
 
-    /// Its disk takes no more records, because it is full, and what it has can be read. Nobody
-    /// waits for it, and it does not lead, while another member can do without it.
+    /// The disk is full, but existing records can be read. The replica leaves the ISR and gives up
+    /// leadership if another member can lead.
     FULL,
 
-    /// Some of what it stored is not what was written. It does not lead while another member can.
+    /// Some stored records are corrupt. The replica does not lead if another member can.
     DAMAGED,
-    /// It has records that wait for a flush on a node whose work is late. This counts only if the
-    /// node is slow compared with the others. The replica then leaves the ISR, unless the ISR would
-    /// fall below `min.insync.replicas`.
+    /// The replica has unflushed records on a node whose work is delayed. This takes effect only if
+    /// the node is slow compared with the others. The replica then leaves the ISR, unless the ISR
+    /// would fall below `min.insync.replicas`.
     SLOW,
 
-    /// Files of its log are missing or corrupt. It counts as gone, and leaves the ELR as well while
-    /// another member can lead, so that it can be refilled.
+    /// Log files are missing or corrupt. The replica is treated as unavailable. If another member
+    /// can lead, it also leaves the ELR, so that it can be refilled.
     LOST,
 
-    /// Its log was quarantined and is being refilled. The quarantined files may hold records that
+    /// The log was quarantined and is being refilled. The quarantined files may hold records that
     /// the new log lacks.
     REFILLING
 }

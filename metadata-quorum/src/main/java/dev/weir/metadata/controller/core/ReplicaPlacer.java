@@ -15,17 +15,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Chooses replicas for new partitions: racks apart where there are enough, load even.
+/// Assigns the replicas of new partitions to brokers, spreading them across racks and balancing the
+/// load.
 ///
-/// A topic's load is its own: its leaders go to all brokers in turn, whatever these hold of other
-/// topics, so that a broker that just joined does not get all of the next topic. Only what does not
-/// divide evenly goes to those with the least of everything. Likewise the other replicas; ties go
-/// to the lower id. A rack is used again only when all others have a replica.
+/// Each topic is balanced on its own: its leaders and followers are spread evenly over the brokers,
+/// regardless of other topics, so that a new broker does not receive all of the next topic. Only
+/// the remainder goes to the brokers with the lowest total load. A partition reuses a rack only
+/// when every other rack has one of its replicas.
 ///
-/// A broker that is away gets a replica only where those that are there are too few. It is not in
-/// sync until it has come back, and does not lead.
+/// A broker that is fenced or shutting down receives a replica only if there are too few active
+/// brokers. That replica starts outside the ISR and does not lead.
 ///
-/// Lives for one decision. Deterministic: counts come from the image, ties are broken by id.
+/// An instance serves one decision. Placement is deterministic: the counts come from the image, and
+/// ties go to the lower node id.
 final class ReplicaPlacer {
 
     private final List<BrokerState> brokers;
@@ -33,17 +35,19 @@ final class ReplicaPlacer {
     private final TreeMap<Integer, Integer> leaderships = new TreeMap<>();
     private final TreeMap<UUID, Integer> directoryReplicas = new TreeMap<>();
 
-    /// Of the topic alone that is placed.
+    /// The counts for the topic being placed only.
     private final TreeMap<Integer, Integer> topicReplicas = new TreeMap<>();
 
     private final TreeMap<Integer, Integer> topicLeaderships = new TreeMap<>();
 
-    /// For a new topic.
+    /// Creates a placer for a new topic.
     ReplicaPlacer(ClusterImage image, List<BrokerState> usableBrokers) {
         this(image, usableBrokers, List.of());
     }
 
-    /// @param existing the partitions that the topic has already; the image has them, too
+    /// Creates a placer for adding partitions to a topic.
+    ///
+    /// @param existing the topic's current partitions, which are also in `image`
     ReplicaPlacer(
             ClusterImage image, List<BrokerState> usableBrokers, List<PartitionState> existing) {
         brokers = usableBrokers;
@@ -53,13 +57,17 @@ final class ReplicaPlacer {
         existing.forEach(partition -> count(partition, topicReplicas, topicLeaderships));
     }
 
-    /// A new partition's first state.
+    /// Places one partition and returns its initial state. At least one broker must be active.
     ///
-    /// @param replicationFactor at most the placeable brokers, one of which is present
+    /// @param replicationFactor at most the number of usable brokers
     PartitionState place(int replicationFactor) {
         if (replicationFactor > brokers.size()) {
             throw new IllegalStateException(
-                    replicationFactor + " replicas on " + brokers.size() + " brokers");
+                    "cannot place "
+                            + replicationFactor
+                            + " replicas on "
+                            + brokers.size()
+                            + " brokers");
         }
         var active = brokers.stream().filter(DecisionContext::isActive).toList();
         var chosen = choose(active, Math.min(replicationFactor, active.size()));
@@ -86,7 +94,7 @@ final class ReplicaPlacer {
         return state;
     }
 
-    /// @return the leader first; the list may grow
+    /// Returns a mutable list of `count` brokers, the leader first.
     private List<BrokerState> choose(List<BrokerState> from, int count) {
         var candidates = new ArrayList<>(from);
         candidates.sort(leastLoaded(topicLeaderships, leaderships, topicReplicas, replicas));
@@ -110,7 +118,7 @@ final class ReplicaPlacer {
         return chosen;
     }
 
-    /// By the first of the counts; by the next where that is equal, and so on.
+    /// Orders brokers by each of the counts in turn, then by node id.
     @SafeVarargs
     private static Comparator<BrokerState> leastLoaded(Map<Integer, Integer>... counts) {
         Comparator<BrokerState> order = (_, _) -> 0;
@@ -120,12 +128,13 @@ final class ReplicaPlacer {
         return order.thenComparingInt(BrokerState::nodeId);
     }
 
-    /// Replicas on the fullest broker, with what was placed here.
+    /// Returns the highest replica count of any broker, including the replicas placed so far.
     int maxReplicasPerBroker() {
         return brokers.stream().mapToInt(b -> count(replicas, b.nodeId())).max().orElse(0);
     }
 
-    /// The broker's working directory with the fewest replicas; the main one if none works.
+    /// Returns the broker's working log directory with the fewest replicas, or the main directory
+    /// if all have failed.
     UUID leastUsedDirectory(BrokerState broker) {
         return broker.registration().directories().stream()
                 .filter(directory -> !broker.failedDirectories().contains(directory))
@@ -133,7 +142,7 @@ final class ReplicaPlacer {
                 .orElse(broker.registration().directories().getFirst());
     }
 
-    /// Counts one more partition.
+    /// Adds a partition to the cluster-wide load counts.
     void count(PartitionState partition) {
         partition.directories().forEach(d -> directoryReplicas.merge(d, 1, Integer::sum));
         count(partition, replicas, leaderships);
@@ -147,7 +156,7 @@ final class ReplicaPlacer {
         leaderships.merge(partition.replicas().getFirst(), 1, Integer::sum);
     }
 
-    /// A broker without a rack is a failure domain of its own.
+    /// Returns the broker's failure domain. A broker without a rack forms its own.
     private static String rackOf(BrokerState broker) {
         return broker.registration()
                 .rack()

@@ -10,14 +10,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Log ends that members dropped for an unclean restart reported, by partition and node.
+/// Stores the log end offsets that replicas report after an unclean restart, so that the controller
+/// can elect the longest log when the ISR and ELR are empty.
 ///
-/// Kept in memory only: a new controller hears them again. Owned by the controller; bounded by the
-/// partitions that wait for a recovery election, because others are forgotten.
+/// The reports are kept in memory only, and brokers resend them to a new controller. Only
+/// partitions with `recovering` replicas are retained, which bounds the size. Owned by the
+/// controller.
 final class ReportedLogEnds {
 
-    /// @param incarnation the process that reported
-    /// @param end where its log ends
+    /// A log end and the process that reported it.
     private record Report(UUID incarnation, LogEnd end) {}
 
     private final TreeMap<TopicIdPartition, TreeMap<Integer, Report>> byPartition = new TreeMap<>();
@@ -28,7 +29,7 @@ final class ReportedLogEnds {
                 .put(nodeId, new Report(incarnation, end));
     }
 
-    /// What the node's current incarnation reported.
+    /// Returns the log end that the given incarnation of the node reported, if any.
     Optional<LogEnd> logEndOf(TopicIdPartition partition, int nodeId, UUID incarnation) {
         var ends = byPartition.get(partition);
         return ends == null
@@ -38,7 +39,7 @@ final class ReportedLogEnds {
                         .map(Report::end);
     }
 
-    /// Forgets the partitions that wait for nobody any more.
+    /// Discards the reports for partitions that were deleted or have no `recovering` replicas left.
     void onApplied(ClusterImage image, ImageDelta delta) {
         for (var partition : delta.changedPartitions()) {
             var isRecovering =

@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeSet;
 
-/// Decides [ElectLeaders], as many as one batch takes; the caller asks again until none changes.
+/// Handles [ElectLeaders]: runs preferred or unclean leader elections for as many partitions as fit
+/// in one metadata batch. The caller repeats the command until no partition changes.
 final class RequestedElection {
 
     private RequestedElection() {}
@@ -25,7 +26,8 @@ final class RequestedElection {
         for (var id : command.partitions()) {
             var state = context.image().topics().partition(id);
             if (context.image().topics().topic(id.topicId()).isEmpty()) {
-                // The topic was deleted after the caller listed it. That must not stop the others.
+                // The topic was deleted after the caller listed it. This must not block the other
+                // elections.
                 continue;
             }
             if (state.isEmpty()) {
@@ -53,7 +55,8 @@ final class RequestedElection {
         return ControllerDecision.accept(records, new CommandResult.LeadersElected(changed));
     }
 
-    /// The election could choose an emptied replica, and all others would then follow it.
+    /// Rejects an unclean election that could choose an emptied replica, to which all others would
+    /// then truncate.
     private static ControllerDecision salvageRequired(
             TopicIdPartition id, DecisionContext context) {
         var topic = context.image().topics().topic(id.topicId()).orElseThrow().name();
@@ -64,7 +67,8 @@ final class RequestedElection {
                         .formatted(topic, id.partition(), topic, id.partition()));
     }
 
-    /// The node may still be reported as lost. It then leads as soon as that report is withdrawn.
+    /// Elects the salvaged replica. If it is still reported as lost, it leads as soon as that
+    /// report is withdrawn.
     private static Optional<PartitionState> salvaged(PartitionState state, int node) {
         return state.leader().isEmpty() && state.replicas().contains(node)
                 ? Optional.of(PartitionTransitions.electUnclean(state, node))
@@ -79,7 +83,8 @@ final class RequestedElection {
         };
     }
 
-    /// The state in which the first replica leads; empty if it does, or cannot.
+    /// Returns the state with the preferred replica as leader, or empty if it already leads or
+    /// cannot lead.
     static Optional<PartitionState> preferred(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
         var preferred = state.replicas().getFirst();
@@ -93,8 +98,8 @@ final class RequestedElection {
                 : Optional.empty();
     }
 
-    /// Whoever is out of sync may keep committed records that the leader lacks: the order is that
-    /// the leader is right.
+    /// Declares the current leader's log authoritative, so that out-of-sync replicas discard any
+    /// committed records that it lacks.
     private static Optional<PartitionState> confirmUncleanLeader(PartitionState state) {
         var isDone = state.uncleanEpoch() == state.leaderEpoch();
         return isDone || state.isr().size() == state.replicas().size()
@@ -102,7 +107,8 @@ final class RequestedElection {
                 : Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
     }
 
-    /// Members that recover first: they once had everything that was committed.
+    /// Runs an unclean election. Prefers `recovering` replicas, because they once had all committed
+    /// records.
     private static Optional<PartitionState> unclean(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
         if (state.leader().isPresent()) {

@@ -8,7 +8,7 @@ import dev.weir.metadata.image.TopicImage;
 
 import java.util.Optional;
 
-/// Finds topics by whatever a command names them by.
+/// Looks up the topic that a controller command identifies by name or by id.
 final class TopicRefResolver {
 
     private TopicRefResolver() {}

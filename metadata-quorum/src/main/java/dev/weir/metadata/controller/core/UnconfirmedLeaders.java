@@ -11,20 +11,23 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Partitions that remember `recovering` members although they have a leader: once that leader is
-/// heard in its epoch, the members are not needed for an election any more.
+/// Tracks newly elected partition leaders that have not yet confirmed that they know of their
+/// election. Until then, the controller keeps the partition's `recovering` replicas (those removed
+/// after an unclean restart) as fallback election candidates.
 ///
-/// A leader is heard when it says that it acts on an image at least as new as the one that made it
-/// leader. Owned by the controller, in memory only.
+/// A leader confirms by sending a heartbeat whose metadata offset is at least that of its election.
+/// Only partitions with `recovering` replicas are tracked. Owned by the controller and kept in
+/// memory only.
 final class UnconfirmedLeaders {
 
-    /// @param leaderEpoch the leadership that has to be heard
-    /// @param sinceOffset metadata offset from which it is known
+    /// A leadership that awaits confirmation.
+    ///
+    /// @param sinceOffset the metadata offset that the leader must reach
     private record PendingLeadership(int leaderEpoch, long sinceOffset) {}
 
     private final TreeMap<TopicIdPartition, PendingLeadership> pendingLeaderships = new TreeMap<>();
 
-    /// Begins with the image of a new activation.
+    /// Rebuilds the state from the image of a new activation.
     void start(ClusterImage image) {
         pendingLeaderships.clear();
         for (var topic : image.topics().all()) {
@@ -47,7 +50,7 @@ final class UnconfirmedLeaders {
         return !pendingLeaderships.isEmpty();
     }
 
-    /// Partitions whose leader has been heard.
+    /// Returns the partitions whose leader has confirmed its leadership.
     SortedSet<TopicIdPartition> confirmedPartitions(
             ClusterImage pending, BrokerHeartbeatManager sessions) {
         var confirmed = new TreeSet<TopicIdPartition>();

@@ -9,7 +9,8 @@ import dev.weir.metadata.record.MetadataRecord;
 
 import java.util.ArrayList;
 
-/// Decides [ControllerCommand.UnregisterBroker]: only what is fenced and holds nothing can go.
+/// Handles [ControllerCommand.UnregisterBroker]: removes a broker's registration and dynamic
+/// configuration. The broker must be fenced and have no replicas.
 final class UnregisterBrokerDecider {
 
     private UnregisterBrokerDecider() {}
@@ -21,7 +22,9 @@ final class UnregisterBrokerDecider {
             return ControllerDecision.reject(Code.UNKNOWN_BROKER, "there is no broker " + nodeId);
         }
         if (!broker.get().isFenced() || context.connectedBrokers().contains(nodeId)) {
-            return ControllerDecision.reject(Code.BROKER_IN_USE, "broker " + nodeId + " is live");
+            return ControllerDecision.reject(
+                    Code.BROKER_IN_USE,
+                    "broker " + nodeId + " is live; stop it before unregistering it");
         }
         var replicas =
                 image.topics().all().stream()
@@ -30,7 +33,8 @@ final class UnregisterBrokerDecider {
                         .count();
         if (replicas > 0) {
             return ControllerDecision.reject(
-                    Code.BROKER_IN_USE, "broker " + nodeId + " holds " + replicas + " replicas");
+                    Code.BROKER_IN_USE,
+                    "broker " + nodeId + " still holds " + replicas + " replicas");
         }
         var records = new ArrayList<MetadataRecord>();
         var scope = new ConfigScope.Broker(nodeId);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The active controller as a pure state machine: events and the time in, effects out.
+/// The active controller as a deterministic state machine. `ActiveController` takes events and the
+/// current time and returns effects; each command is handled by its own decider class.
 ///
-/// Its state is owned by whoever calls it, one event at a time: the controller's thread, or the
-/// simulator. Sees records and images; no I/O, clock, thread, lock, random or Ratis. Decisions are
-/// one file each.
+/// The caller (the controller's thread or the simulator) owns the state and passes one event at a
+/// time. This package depends on metadata records and images, and must not use I/O, clocks,
+/// threads, locks, random numbers or Ratis.
 @NullMarked
 package dev.weir.metadata.controller.core;
 

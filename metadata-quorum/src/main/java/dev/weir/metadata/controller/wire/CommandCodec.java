@@ -46,7 +46,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Controller commands to bytes and back.
+/// Encodes and decodes [ControllerCommand]s as Protocol Buffers messages. Stateless.
 public final class CommandCodec {
 
     private static final Parser<Command> KNOWN_FIELDS =
@@ -54,20 +54,21 @@ public final class CommandCodec {
 
     private CommandCodec() {}
 
-    /// The command's bytes.
+    /// Returns the encoded command.
     public static ByteString encode(ControllerCommand command) {
         return message(command).build().toByteString();
     }
 
-    /// The command that `bytes` hold, whole: one of which this version knows only a part is
-    /// refused, because the rest might change what it means.
+    /// Decodes a command. A command with unknown fields is rejected, because they might change its
+    /// meaning.
     ///
-    /// @throws IllegalArgumentException they are no command of this version; the message says why
+    /// @throws IllegalArgumentException if the bytes are not a valid command in this version
     public static ControllerCommand decode(ByteString bytes) {
         try {
             var message = KNOWN_FIELDS.parseFrom(bytes);
             if (message.getSerializedSize() != bytes.size()) {
-                throw new IllegalArgumentException("it has parts that this version does not know");
+                throw new IllegalArgumentException(
+                        "the command has fields that this version does not support");
             }
             var command = command(message);
             return message.hasAuthor()
@@ -178,7 +179,7 @@ public final class CommandCodec {
                     new ControllerCommand.RemoveVoter(
                             node(message.getRemoveVoter().getNodeId()),
                             id(message.getRemoveVoter().getDirectoryId()));
-            case COMMAND_NOT_SET -> throw new IllegalArgumentException("it is empty");
+            case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
     }
 
@@ -202,7 +203,12 @@ public final class CommandCodec {
             return Enum.valueOf(type, name);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "this version does not know '" + name + "' as " + type.getSimpleName(), e);
+                    "this version does not support the "
+                            + type.getSimpleName()
+                            + " value '"
+                            + name
+                            + "'",
+                    e);
         }
     }
 

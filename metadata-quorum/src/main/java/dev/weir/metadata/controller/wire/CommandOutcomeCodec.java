@@ -33,22 +33,23 @@ import java.util.Collection;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// How commands ended, to bytes and back.
+/// Encodes and decodes the controller's responses to commands ([CommandOutcome]) as Protocol
+/// Buffers messages. Stateless.
 public final class CommandOutcomeCodec {
 
-    /// For a state whose partition the caller knows.
+    /// A placeholder topic id, for a partition state whose partition the caller already knows.
     private static final UUID UNNAMED = new UUID(0, 0);
 
     private CommandOutcomeCodec() {}
 
-    /// The outcome's bytes.
+    /// Returns the encoded outcome.
     public static ByteString encode(CommandOutcome outcome) {
         return message(outcome).build().toByteString();
     }
 
-    /// The outcome that `bytes` hold. What a newer controller tells besides is left out.
+    /// Decodes an outcome. Fields added by newer versions are ignored.
     ///
-    /// @throws IllegalArgumentException they are no outcome that this version knows
+    /// @throws IllegalArgumentException if the bytes are not a valid outcome in this version
     public static CommandOutcome decode(ByteString bytes) {
         try {
             return outcome(Outcome.parseFrom(bytes));
@@ -99,12 +100,14 @@ public final class CommandOutcomeCodec {
                                 : OptionalInt.empty());
             }
             case UNKNOWN -> new CommandOutcome.Unknown(message.getUnknown());
-            case OUTCOME_NOT_SET -> throw new IllegalArgumentException("no outcome");
+            case OUTCOME_NOT_SET ->
+                    throw new IllegalArgumentException(
+                            "the controller's response has no outcome that this version supports");
         };
     }
 
-    /// A newer controller may refuse for a reason that this version has no code for. That nothing
-    /// changed is certain all the same, and the message says why.
+    /// Parses a rejection code, mapping an unknown code from a newer controller to
+    /// `UNSUPPORTED_VERSION`. The command still changed nothing, and the message gives the reason.
     private static CommandRejection.Code code(String name) {
         return Arrays.stream(CommandRejection.Code.values())
                 .filter(code -> code.name().equals(name))
@@ -185,7 +188,9 @@ public final class CommandOutcomeCodec {
                             message.getCurrentVoters().getVotersList().stream()
                                     .map(MetadataProtoConverter::voter)
                                     .toList());
-            case RESULT_NOT_SET -> throw new IllegalArgumentException("no result");
+            case RESULT_NOT_SET ->
+                    throw new IllegalArgumentException(
+                            "the controller's response has no result that this version supports");
         };
     }
 

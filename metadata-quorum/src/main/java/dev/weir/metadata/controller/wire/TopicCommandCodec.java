@@ -21,7 +21,8 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Commands that change topics and configuration, to their messages and back.
+/// Converts the controller commands for topics and configuration to and from their Protocol Buffers
+/// messages.
 final class TopicCommandCodec {
 
     private TopicCommandCodec() {}
@@ -63,7 +64,9 @@ final class TopicCommandCodec {
         return switch (topic.getRefCase()) {
             case NAME -> new ControllerCommand.TopicRef.ByName(topic.getName());
             case ID -> new ControllerCommand.TopicRef.ById(id(topic.getId()));
-            case REF_NOT_SET -> throw new IllegalArgumentException("it names no topic");
+            case REF_NOT_SET ->
+                    throw new IllegalArgumentException(
+                            "the command has neither a topic name nor a topic id");
         };
     }
 
@@ -104,7 +107,8 @@ final class TopicCommandCodec {
                                     MetadataProtoConverter.scope(message.getScope()));
                     case TOPIC_NAME -> new ConfigTarget.OfTopic(message.getTopicName());
                     case TARGET_NOT_SET ->
-                            throw new IllegalArgumentException("it names nothing to configure");
+                            throw new IllegalArgumentException(
+                                    "the command does not specify which resource to configure");
                 };
         return new ControllerCommand.AlterConfigs(
                 target, changes(message.getChangesList()), message.getValidateOnly());
@@ -144,7 +148,10 @@ final class TopicCommandCodec {
             var value =
                     change.hasValue() ? Optional.of(change.getValue()) : Optional.<String>empty();
             if (byKey.put(change.getKey(), value) != null) {
-                throw new IllegalArgumentException("it changes a key twice");
+                throw new IllegalArgumentException(
+                        "the command changes the configuration key '"
+                                + change.getKey()
+                                + "' more than once");
             }
         }
         return byKey;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Commands and their outcomes as bytes, for nodes that ask the controller of another one.
+/// Serializes controller commands and their outcomes, so that a node can send commands to the
+/// active controller on another node.
 ///
-/// The messages are in `controller.proto`, beside those of the metadata log, and share their
-/// values. Holds no state; sees the core's commands and outcomes, and records.
+/// [CommandCodec] encodes commands and [CommandOutcomeCodec] encodes outcomes. The messages are
+/// defined in `controller.proto` and share value types with the metadata log. The package is
+/// stateless and depends on the controller core's commands and outcomes and on the metadata
+/// records.
 @NullMarked
 package dev.weir.metadata.controller.wire;
 

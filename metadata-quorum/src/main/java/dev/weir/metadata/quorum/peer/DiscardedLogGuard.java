@@ -11,10 +11,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Keeps voters that have all discarded their logs from starting an empty cluster (ADR 0024).
+/// Prevents the quorum from starting as an empty cluster after an operator has discarded the
+/// metadata log on every voter (ADR 0024).
 ///
 /// A `discarded-*` subdirectory proves that the cluster has a history. While one exists, this voter
-/// supports no empty log, including its own.
+/// does not vote for any candidate with an empty log, including itself.
 ///
 /// Thread-safe.
 public final class DiscardedLogGuard {
@@ -27,8 +28,9 @@ public final class DiscardedLogGuard {
     private final Set<String> peersWithEmptyLog = ConcurrentHashMap.newKeySet();
     private volatile boolean isOwnLogEmpty;
 
-    /// @param directory the metadata directory
-    /// @throws QuorumException.Io if it cannot be listed
+    /// Checks the metadata directory for discarded logs.
+    ///
+    /// @throws QuorumException.Io if the directory cannot be listed
     DiscardedLogGuard(Path directory) {
         this.directory = directory;
         try (var entries = Files.newDirectoryStream(directory, PREFIX + "*")) {
@@ -43,7 +45,8 @@ public final class DiscardedLogGuard {
         return !exists || !isEmpty(last);
     }
 
-    /// A vote request encodes an empty log with index 0, but no entry has term 0.
+    /// Tests the term, because a vote request encodes an empty log with index 0, but no entry has
+    /// term 0.
     private static boolean isEmpty(LogPosition last) {
         return last.term() <= 0;
     }
@@ -70,6 +73,6 @@ public final class DiscardedLogGuard {
                         + " does not start empty. This node's log is kept in "
                         + directory.resolve(PREFIX + "TIME")
                         + "; restore one voter as in 'Every voter has discarded its history' in"
-                        + " docs/runbook.md");
+                        + " docs/guides/runbook.md");
     }
 }

@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// Detects a process that has the node id of a running voter but another metadata directory (ADR
-/// 0025).
+/// Detects a process that has the node id of a running voter but a different metadata directory
+/// (ADR 0025).
 ///
-/// Such a process is not a voter, so it never reaches the controller. It calls the voter with its
-/// node id once a second instead. A response tells it that it is a duplicate and not a replacement,
-/// and the call tells the voter.
+/// Such a process is not a voter, so it never reaches the controller. Instead, it calls the voter
+/// that has its node id once per second. A response shows that it is a duplicate rather than a
+/// replacement, and the call lets the voter report the duplicate too.
 ///
 /// Thread-safe.
 public final class DuplicateVoterDetector implements AutoCloseable {
@@ -63,7 +63,7 @@ public final class DuplicateVoterDetector implements AutoCloseable {
         }
     }
 
-    /// Takes a call that was addressed to this voter.
+    /// Records a call to this voter if it came from a duplicate.
     void onCalled(String name, @Nullable SocketAddress from) {
         if (!name.equals(self) && name.startsWith(VoterDiagnostics.nodeId(self) + "-")) {
             var host = from instanceof InetSocketAddress inet ? inet.getHostString() : "unknown";

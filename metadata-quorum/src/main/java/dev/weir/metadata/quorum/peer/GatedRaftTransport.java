@@ -26,10 +26,11 @@ import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.Objects;
 
-/// Ratis' gRPC transport, with outgoing vote requests passed through a [VoterAdmissionGate].
+/// Wraps the Ratis gRPC transport so that vote requests are sent only if the [VoterAdmissionGate]
+/// allows them.
 ///
-/// Ratis has no setting that keeps a follower from standing for election from its start, and no
-/// client interceptor, but it loads a transport by its class name.
+/// Ratis has no client interceptor and no setting that prevents a newly started follower from
+/// starting elections, but it can load a transport by class name.
 public final class GatedRaftTransport implements RpcType {
 
     private static final String GATE_KEY = VoterAdmissionGate.class.getName();

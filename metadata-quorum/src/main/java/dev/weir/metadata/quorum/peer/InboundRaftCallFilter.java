@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Passes the messages of one incoming Raft call through a [VoterAdmissionGate].
+/// Checks each message of one incoming Raft call with the [VoterAdmissionGate] before Ratis
+/// receives it.
 ///
 /// A leader's entries wait until its log has been compared with this voter's. Its heartbeats do not
-/// wait, so that a slow comparison causes no election, but until then they commit nothing.
+/// wait, so that a slow comparison causes no election, but they do not advance the commit index
+/// until it has finished.
 ///
 /// Not thread-safe; gRPC delivers the messages of a call one at a time.
 public final class InboundRaftCallFilter {
@@ -35,7 +37,7 @@ public final class InboundRaftCallFilter {
 
     /// Returns the message to give to Ratis, or empty if the call must end. May block for a few
     /// seconds.
-    @SuppressWarnings("unchecked") // a heartbeat is replaced by a message of the same type
+    @SuppressWarnings("unchecked") // A heartbeat is replaced by a message of the same type.
     public <Q> Optional<Q> filter(String sender, Q message) {
         if (message instanceof AppendEntriesRequestProto heartbeat
                 && heartbeat.getEntriesCount() == 0

@@ -26,15 +26,16 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
-/// Reads what the checks between voters need from this voter's Raft log and images.
+/// Reads this voter's Raft state and computes checksums of its log entries and metadata images, so
+/// that voters can compare their logs and detect divergence.
 ///
 /// Thread-safe. Methods may read from the disk.
 final class LocalRaftLogReader {
 
-    /// The most entries that one call compares.
+    /// The maximum number of entries that one call compares.
     private static final int MAX_SAMPLES = 1_024;
 
-    /// The most topics that a response lists.
+    /// The maximum number of topics in a response.
     private static final int MAX_TOPICS = 20_000;
 
     private final RaftServer.Division division;
@@ -89,7 +90,7 @@ final class LocalRaftLogReader {
         return topics;
     }
 
-    /// This voter's side of one comparison.
+    /// The calling voter's input to a log comparison.
     ///
     /// @param batches the last committed batch, if the log has one, and the batches after it
     /// @param term the voter's term after the batches were read
@@ -153,7 +154,7 @@ final class LocalRaftLogReader {
         return new Probe(batches, commitIndex, applied, division.getInfo().getCurrentTerm());
     }
 
-    /// The other voter's side of a comparison.
+    /// The responding voter's input to a log comparison.
     ///
     /// @param state a state that held for the whole time in which the entries were read
     /// @param image the image at the caller's offset, if no committed batch could be reported
@@ -199,7 +200,8 @@ final class LocalRaftLogReader {
         }
     }
 
-    /// While a snapshot is installed, the commit index is ahead of the log and the last snapshot.
+    /// Classifies an index that could not be read. Also considers the commit index, which is ahead
+    /// of the log and the last snapshot while a snapshot is being installed.
     private Entry missing(long index) {
         long end = Math.max(last().index(), division.getRaftLog().getLastCommittedIndex());
         return index > end ? new Entry.Absent() : new Entry.Purged();
@@ -214,7 +216,8 @@ final class LocalRaftLogReader {
         }
     }
 
-    /// The client id is random for each process of a leader, and the call id counts its batches.
+    /// Identifies an entry by its client id, which is random for each leader process, and its call
+    /// id, which is unique within that process.
     private static Entry.Present fingerprint(LogEntryProto entry) {
         var batch = entry.getStateMachineLogEntry();
         var crc = new CRC32C();
@@ -223,7 +226,8 @@ final class LocalRaftLogReader {
         return new Entry.Present(entry.getTerm(), (int) crc.getValue());
     }
 
-    /// Covers values of the image and not its encoding, which may differ between versions.
+    /// Computes a checksum of the image's values rather than its encoding, which may differ between
+    /// versions.
     private static Entry.Present fingerprint(ClusterImage image) {
         var ids = new StringBuilder();
         var activation = image.activation();

@@ -49,19 +49,23 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
-/// Runs [VoterAdmission] for one Raft server: exchanges status with the other voters, persists the
-/// state, and tells the transport which Raft messages may pass. None passes before [#open].
+/// Decides which Raft messages this voter may send and accept, so that a voter with a stale disk, a
+/// duplicate identity or a diverged log cannot corrupt the quorum.
+///
+/// It exchanges status with the other voters, passes the results to [VoterAdmission], which holds
+/// the rules, and persists the resulting state. All votes, entries and snapshots are blocked until
+/// [#open].
 ///
 /// Thread-safe. The monitor is never held during I/O or a call into Ratis.
 public final class VoterAdmissionGate implements AutoCloseable {
 
-    /// The gRPC service on the quorum port.
+    /// The name of the voter status gRPC service on the quorum port.
     public static final String SERVICE = "weir.metadata.v1.VoterService";
 
-    /// The remedy for a divergence.
+    /// The instructions for operators that accompany a report of diverged logs.
     public static final String DIVERGENCE_REMEDY =
             "Both histories are kept until you choose one with 'weir discard-history'; see"
-                    + " 'Metadata logs have diverged' in docs/runbook.md";
+                    + " 'Metadata logs have diverged' in docs/guides/runbook.md";
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterAdmissionGate.class);
 
@@ -82,11 +86,11 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// `quorum.voters` overrides the log.
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
-    /// Ratis's state of each follower when this voter last led.
+    /// The Ratis state of each follower from this voter's most recent leadership.
     private final Map<String, FollowerInfo> followers = new ConcurrentHashMap<>();
 
-    /// Held from reading the Raft state until the core has it, so that an older state never
-    /// replaces a newer one. Taken before this object's monitor, and never under a lock of Ratis.
+    /// Held from reading the Raft state until `admission` has it, so that an older state never
+    /// replaces a newer one. Acquired before this object's monitor, and never under a Ratis lock.
     private final Object refreshLock = new Object();
 
     private final Map<String, VoterStatusClient> callers = new HashMap<>();
@@ -95,11 +99,13 @@ public final class VoterAdmissionGate implements AutoCloseable {
     private volatile boolean isClosed;
     private volatile boolean hasLoggedStaleDisk;
 
-    /// Whether no configuration that this process has seen names it as a voter.
+    /// Whether this process has not yet seen a configuration that lists it as a voter.
     private volatile boolean isJoining = true;
 
-    /// @param image this node's newest image
-    /// @param history this node's image at an earlier offset
+    /// Creates the gate and loads its persisted state.
+    ///
+    /// @param image returns this node's latest image
+    /// @param history returns this node's image at an earlier offset
     /// @throws QuorumException.Io if the persisted state cannot be read
     public VoterAdmissionGate(
             MetadataDirectory directory,
@@ -120,7 +126,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
         writer = new VoterStateWriter(persisted, this::state, this::write);
     }
 
-    /// Begins the checks, once the Raft server has started.
+    /// Starts the checks. Call it once the Raft server has started.
     public void open(RaftServer.Division division) {
         var opened = new LocalRaftLogReader(division, image, history);
         refresh(opened);
@@ -128,7 +134,8 @@ public final class VoterAdmissionGate implements AutoCloseable {
         refresh(opened);
     }
 
-    /// Passes this voter's Raft state to the core, and keeps one caller for each other voter.
+    /// Passes this voter's Raft state to `admission`, and maintains one status client for each
+    /// other voter.
     private void refresh(LocalRaftLogReader local) {
         synchronized (refreshLock) {
             var state = local.state();
@@ -178,7 +185,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 });
     }
 
-    /// Takes the voters of a new configuration. Does not block.
+    /// Handles the voters of a new Raft configuration. Does not block.
     void onPeers(Collection<RaftPeer> peers) {
         peers.forEach(peer -> addresses.putIfAbsent(peer.getId().toString(), peer.getAddress()));
         var local = log;
@@ -246,7 +253,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 caller.onCalled(request.getCallerVersion());
             }
         }
-        // The caller gives up after this time and calls again, which takes another thread.
+        // After this timeout the caller retries, which occupies another thread.
         writer.persist(VoterStatusClient.CALL_TIMEOUT_MS);
         var response = VoterCodec.encode(status);
         report.entries().forEach(entry -> response.addEntries(VoterCodec.encode(entry)));
@@ -350,9 +357,9 @@ public final class VoterAdmissionGate implements AutoCloseable {
         if (isNewlyStale) {
             hasLoggedStaleDisk = true;
             LOG.warn(
-                    "{} is an older copy: node {} knows a later start of this node. This voter does"
-                            + " not vote on its own log until it has caught up with the other"
-                            + " voters",
+                    "{} is an older copy: node {} has recorded a later start of this node. This"
+                        + " voter will not rely on its own log for voting until it has caught up"
+                        + " with the other voters",
                     directory,
                     VoterDiagnostics.nodeId(peer));
         }
@@ -396,7 +403,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
         }
     }
 
-    /// Returns whether entries or a snapshot may be taken from the leader of a term, on a stream
+    /// Returns whether entries or a snapshot may be accepted from the leader of a term, on a stream
     /// that [#admitsLeader] has admitted. Does not block.
     synchronized boolean canFollow(String leader, long term) {
         return log != null && admission.canFollow(leader, term);
@@ -412,13 +419,13 @@ public final class VoterAdmissionGate implements AutoCloseable {
         synchronized (this) {
             caller = callers.get(leader);
         }
-        // A leader that this voter's log does not name yet has no known address.
+        // The address of a leader that is not yet in this voter's configuration is unknown.
         return (caller == null || isChecked(leader, caller) || isJoining)
                 && canFollow(leader, term);
     }
 
-    /// Begins to compare this voter's log with that of a leader that has already passed the checks
-    /// at an earlier time. Does not block.
+    /// Starts another log comparison with a leader that has passed the checks before. Does not
+    /// block.
     ///
     /// @return empty if the leader has not passed them
     synchronized Optional<CompletableFuture<Outcome>> recheck(String leader, long term) {
@@ -466,7 +473,8 @@ public final class VoterAdmissionGate implements AutoCloseable {
         return hasLoggedStaleDisk;
     }
 
-    /// Returns what differs, by the node id of each voter whose log contradicts this voter's.
+    /// Returns a description of the divergence for each voter whose log contradicts this voter's,
+    /// by node id.
     public synchronized SortedMap<Integer, String> divergences() {
         var divergences = new TreeMap<Integer, String>();
         for (var peer : callers.keySet()) {
@@ -477,7 +485,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
         return divergences;
     }
 
-    /// Returns why the checks keep this voter from taking part, in one line.
+    /// Returns a one-line explanation if the checks keep this voter from taking part in the quorum.
     public synchronized Optional<String> blocker() {
         return divergences().values().stream()
                 .findFirst()
@@ -487,12 +495,12 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 .or(() -> admission.blocker().map(VoterDiagnostics::blocker));
     }
 
-    /// Returns the check for another process with this node id.
+    /// Returns the detector of other processes with this node id.
     public DuplicateVoterDetector duplicates() {
         return duplicates;
     }
 
-    /// Ends the calls. Nothing is written to the directory after this returns. Idempotent.
+    /// Stops all status calls. Nothing is written to the directory after this returns. Idempotent.
     @Override
     public void close() {
         isClosed = true;

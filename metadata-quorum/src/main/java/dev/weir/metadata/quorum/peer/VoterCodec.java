@@ -27,7 +27,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Converts between the messages of `voter.proto` and the types of the core.
+/// Converts the status that voters exchange, and the state that they persist, to and from the
+/// messages of `voter.proto`.
 final class VoterCodec {
 
     /// Described by hand because the quorum port runs Ratis' relocated gRPC, for which no stubs are

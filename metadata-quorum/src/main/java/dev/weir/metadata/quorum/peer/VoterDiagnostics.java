@@ -9,19 +9,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Formats the findings of the checks between voters for an operator.
+/// Formats the messages that explain to an operator why a voter is not taking part in the quorum,
+/// such as a stale disk or a diverged log.
 final class VoterDiagnostics {
 
     private static final int MAX_LISTED_TOPICS = 10;
 
     private VoterDiagnostics() {}
 
-    /// Returns the node id in a voter name, `<nodeId>-<directoryId>`.
+    /// Returns the node id in a peer id of the form `<nodeId>-<directoryId>`.
     static int nodeId(String voter) {
         return Integer.parseInt(voter.substring(0, voter.indexOf('-')));
     }
 
-    /// @param ownTopics topic name by topic id, likewise `peerTopics`
+    /// Describes a divergence. `ownTopics` and `peerTopics` map topic ids to names.
     static String divergence(
             String self,
             String peer,
@@ -67,10 +68,10 @@ final class VoterDiagnostics {
             case Blocker.Stale(var awaited) when awaited.isEmpty() ->
                     "this voter's disk is stale, and it is catching up with the other voters";
             case Blocker.Stale(var awaited) ->
-                    "this voter's disk is stale. It does not vote until it has heard from "
+                    "this voter's disk is stale. It does not vote until it has a response from "
                             + nodes(awaited)
                             + ", which may have newer metadata; see 'A voter has a stale disk' in"
-                            + " docs/runbook.md";
+                            + " docs/guides/runbook.md";
             case Blocker.NotReached(var voters) ->
                     "this process does not vote, because "
                             + nodes(voters)
@@ -83,7 +84,8 @@ final class VoterDiagnostics {
 
     static String duplicate(String self, String address) {
         return ("node.id=%d is in use by the voter that runs at %s, so this node does not join."
-                    + " Stop this node; see 'A node is refused as a duplicate' in docs/runbook.md")
+                        + " Stop this node; see 'A node is refused as a duplicate' in"
+                        + " docs/guides/runbook.md")
                 .formatted(nodeId(self), address);
     }
 

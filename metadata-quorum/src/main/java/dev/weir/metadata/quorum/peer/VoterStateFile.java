@@ -20,8 +20,11 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/// The file `voter-state` of a metadata directory: the 8 bytes `WEIRVST1`, the CRC-32C of the
-/// payload (big-endian), and the payload, a `StoredVoterState` message.
+/// Reads and writes the `voter-state` file of a metadata directory, which holds the state that
+/// voters use to detect stale disks and diverged logs.
+///
+/// The format is the 8 bytes `WEIRVST1`, the CRC-32C of the payload (big-endian), and the payload,
+/// a `StoredVoterState` message.
 ///
 /// Not thread-safe.
 public final class VoterStateFile {
@@ -33,13 +36,13 @@ public final class VoterStateFile {
 
     private final Path file;
 
-    /// @param directory the metadata directory
+    /// Creates an accessor for the file in the given metadata directory.
     public VoterStateFile(Path directory) {
         this.file = directory.resolve("voter-state");
     }
 
     /// Reads the state. A missing or corrupt file reads as empty. That is safe, because every other
-    /// voter that knows a start of this one will then report it as stale.
+    /// voter that has recorded a start id of this voter will then report it as stale.
     ///
     /// @throws QuorumException.Io if the file cannot be read
     public PersistedVoterState read() {

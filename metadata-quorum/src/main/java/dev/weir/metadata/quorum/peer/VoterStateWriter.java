@@ -8,7 +8,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Persists a voter's state whenever it has changed, one write at a time. Thread-safe.
+/// Writes a voter's [PersistedVoterState] to disk if it has changed since the last write,
+/// serializing concurrent callers. Thread-safe.
 final class VoterStateWriter implements AutoCloseable {
 
     private final Supplier<PersistedVoterState> current;
@@ -19,7 +20,9 @@ final class VoterStateWriter implements AutoCloseable {
     /// Guarded by `lock`.
     private boolean isClosed;
 
-    /// @param persisted the state that the disk has
+    /// Creates the writer.
+    ///
+    /// @param persisted the state that is on disk
     /// @param current returns the state to persist
     /// @param write makes a state durable, or throws
     VoterStateWriter(

@@ -19,21 +19,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/// Calls one other voter, one call at a time, on request and then until nothing is left to settle.
-/// It makes no calls while the two voters agree.
+/// Polls one other quorum voter for its status. It calls on request, retries with backoff until the
+/// two voters agree, and is idle otherwise.
 ///
-/// Thread-safe. The calls run on a thread of its own.
+/// Thread-safe. The calls run one at a time on a dedicated thread.
 final class VoterStatusClient implements AutoCloseable {
 
     static final long CALL_TIMEOUT_MS = 3_000;
 
-    /// How many calls in a row to a running voter must expire before it counts as unreachable.
+    /// The number of consecutive timed-out calls after which a running voter is considered
+    /// unreachable.
     private static final int MAX_EXPIRED_CALLS = 3;
 
     private static final long MIN_RETRY_MS = 50;
     private static final long MAX_RETRY_MS = 1_000;
 
-    /// How one exchange with the voter ended.
+    /// The outcome of one status exchange.
     enum Outcome {
         SETTLED,
         UNSETTLED,
@@ -46,17 +47,20 @@ final class VoterStatusClient implements AutoCloseable {
     private final AtomicLong peerVersion = new AtomicLong();
     private volatile boolean isClosed;
 
-    /// The outcome of the next exchange to begin. Replaced only by the calling thread.
+    /// The outcome of the next exchange to begin. Replaced only by the polling thread.
     private volatile CompletableFuture<Outcome> next = new CompletableFuture<>();
 
-    /// Owned by the calling thread.
+    /// Accessed only by the polling thread.
     private @Nullable ManagedChannel channel;
 
-    /// The calls in a row that expired on an established connection. Owned by the calling thread.
+    /// The number of consecutive calls that timed out on an established connection. Accessed only
+    /// by the polling thread.
     private long expiredCalls;
 
+    /// Creates a client.
+    ///
     /// @param address the voter's quorum address, `host:port`
-    /// @param exchange makes one exchange through [#call]; must not throw
+    /// @param exchange performs one exchange through [#call]; must not throw
     VoterStatusClient(String address, Function<VoterStatusClient, Outcome> exchange) {
         this.address = address;
         this.exchange = exchange;
@@ -123,8 +127,8 @@ final class VoterStatusClient implements AutoCloseable {
         }
     }
 
-    /// Returns whether the last call expired although the voter runs, and the next one is worth
-    /// waiting for. Only for the exchange function.
+    /// Returns whether the last call timed out although the voter is running, and the retry limit
+    /// has not been reached. Only for the exchange function.
     boolean isSlow() {
         return expiredCalls > 0 && expiredCalls < MAX_EXPIRED_CALLS;
     }
@@ -152,7 +156,7 @@ final class VoterStatusClient implements AutoCloseable {
         }
     }
 
-    /// Ends the calls. Does not wait for one that is in flight.
+    /// Stops polling. Does not wait for a call that is in flight.
     @Override
     public void close() {
         isClosed = true;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Checks a voter's identity, disk and log against the other voters, and keeps Raft messages from
-/// passing until the checks allow them (ADR 0024). The rules are in the subpackage `core`.
+/// Prevents a quorum voter with a stale disk, a duplicate identity or a diverged log from taking
+/// part in Raft (ADR 0024).
+///
+/// [VoterAdmissionGate] exchanges status with the other voters and applies the rules in the
+/// subpackage `core`. [GatedRaftTransport] and [InboundRaftCallFilter] block outgoing and incoming
+/// Raft messages until the gate allows them.
 @NullMarked
 package dev.weir.metadata.quorum.peer;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.timing.core;
 
-/// Computes how much longer than configured an election may take. A vote must be flushed before it
-/// is sent, so no election succeeds while a flush takes longer than the election timeout.
+/// Computes how much to extend the Raft election timeout on a slow machine. A vote must be flushed
+/// before it is sent, so no election succeeds while a flush takes longer than the timeout.
 ///
 /// The extension follows the latency of this node's own work, and doubles with each term that ends
 /// without a leader. Because of pre-vote, terms do not advance while a majority is down, so an
@@ -13,7 +13,8 @@ public final class ElectionBackoff {
 
     static final long MAX_EXTENSION_MS = 16_000;
 
-    /// The first election and one split vote are normal.
+    /// The number of leaderless terms before the backoff starts. The first election and one split
+    /// vote are normal.
     static final int FREE_TERMS = 2;
 
     /// Work that waits for less than this is not slow enough to delay an election.
@@ -26,6 +27,8 @@ public final class ElectionBackoff {
     private long lastTerm;
     private int leaderlessTerms;
 
+    /// Creates a backoff with no extension.
+    ///
     /// @param timeoutMs the configured election timeout
     /// @param term the current Raft term
     public ElectionBackoff(long timeoutMs, long term) {

@@ -18,10 +18,12 @@ public final class PauseHistory {
     /// The period over which pauses determine [#timeoutExtensionMs].
     static final long WINDOW_MS = 30_000;
 
-    /// Fewer pauses in the window are isolated events that say nothing about the peers.
+    /// The number of pauses in the window from which timeouts are extended. Fewer are isolated
+    /// events and no evidence that the peers are slow.
     static final int REPEATED_PAUSES = 3;
 
-    /// A message passes through several threads on both nodes, and each can be delayed.
+    /// The ratio of the extension to the pause length. A message passes through several threads on
+    /// both nodes, and each can be delayed.
     static final int EXTENSION_FACTOR = 4;
 
     static final long MAX_EXTENSION_MS = 8_000;
@@ -39,7 +41,7 @@ public final class PauseHistory {
     private long pausedMs;
     private long extensionMs;
 
-    /// @param tickMs the delay from one tick to the next
+    /// Creates an empty history that expects a tick every `tickMs` milliseconds.
     public PauseHistory(long tickMs, long nowMs) {
         this.tickMs = tickMs;
         this.lastTickMs = nowMs;
@@ -61,7 +63,7 @@ public final class PauseHistory {
         }
     }
 
-    /// Returns a clock that stands still during pauses. It never goes back.
+    /// Returns a monotonic time that does not advance during pauses.
     public long runningMs(long nowMs) {
         return nowMs - pausedMs - overdueMs(nowMs);
     }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.timing.core;
 
-/// Tracks the largest of the values that were recorded recently. A value is remembered for at least
-/// [#WINDOW_MS] and for less than twice that. Constant space.
+/// Tracks the maximum of recently recorded values in constant space. A value is retained for at
+/// least [#WINDOW_MS] and for less than twice that.
 ///
 /// Not thread-safe. Times are monotonic milliseconds.
 public final class WindowedMax {
 
-    /// How long a value is remembered at least.
+    /// The minimum time for which a value is retained.
     public static final long WINDOW_MS = 15_000;
 
     private long window;

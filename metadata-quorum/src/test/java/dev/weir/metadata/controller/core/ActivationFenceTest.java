@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/// The fence under everything that leadership changes can do to a log of proposals. Each rule of
-/// the fence has a test of its own beside the image; here they are tried together.
+/// Runs controllers on an [AdversarialRaftLog] to check that the activation fence rejects stale
+/// batches under any sequence of leadership changes. The tests of the image check each rule of the
+/// fence separately; this test checks them together.
 class ActivationFenceTest {
 
     private static final long SEEDS = Long.getLong("fence.seeds", 400);
@@ -30,7 +31,7 @@ class ActivationFenceTest {
 
                 // Then
                 assertThat(log.convergesWithoutFaults())
-                        .as("seed %d: goes on after the faults", seed)
+                        .as("seed %d: makes progress after the faults stop", seed)
                         .isTrue();
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
@@ -41,8 +42,8 @@ class ActivationFenceTest {
             skipped += log.skipped;
         }
         assertThat(applied).as("decisions applied").isGreaterThan((int) SEEDS * 5);
-        assertThat(committedReplies).as("callers told").isGreaterThan((int) SEEDS * 3);
-        assertThat(unknown).as("callers told that nobody knows").isGreaterThan((int) SEEDS / 4);
+        assertThat(committedReplies).as("Committed replies").isGreaterThan((int) SEEDS * 3);
+        assertThat(unknown).as("Unknown replies").isGreaterThan((int) SEEDS / 4);
         assertThat(skipped).as("entries that the fence skipped").isGreaterThan((int) SEEDS / 4);
     }
 }

@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.UUID;
 
+/// Tests activation, replies, failed proposals and broker fencing of [ActiveController] through a
+/// [ControllerHarness].
 class ActiveControllerTest {
 
     @Test
@@ -103,7 +105,7 @@ class ActiveControllerTest {
         assertThat(log.reply(rejected)).isEmpty();
         log.commit();
         assertThat(log.reply(create).orElseThrow()).isInstanceOf(Committed.class);
-        assertThat(log.reply(rejected)).as("rests on the deletion").isEmpty();
+        assertThat(log.reply(rejected)).as("depends on the uncommitted deletion").isEmpty();
         log.commit();
         assertThat(log.reply(other).orElseThrow()).isInstanceOf(Committed.class);
         assertThat(code(log, rejected)).isEqualTo(Code.UNKNOWN_TOPIC);
@@ -224,7 +226,7 @@ class ActiveControllerTest {
         var log = ControllerHarness.withBroker();
         var create = log.submit(createTopic("orders", 1, 1));
 
-        // When: the same batch, applied in the log of another leadership
+        // When: the same batch is applied in a later term.
         var batch = log.proposed.peek();
         log.handle(
                 new EntryApplied(
@@ -280,7 +282,7 @@ class ActiveControllerTest {
         log.commitAll();
         assertThat(partition(log).leaderEpoch()).isZero();
 
-        // When: its process is gone, and the next one registers.
+        // When: the broker's process dies, and a new incarnation registers.
         log.handle(new StreamClosed(1, incarnation(1)));
         var probe = (ControllerEffect.Probe) log.effects.getLast();
         log.handle(new ProbeFinished(probe.probeId(), 1, true));

@@ -24,24 +24,29 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Controllers on a Raft log that does everything a Raft log may do, drawn from a seed.
+/// Simulates several controllers on a Raft log that shows all the behavior that Raft permits,
+/// chosen randomly from a seed:
 ///
-/// Terms rise; old leaders do not notice; a new leader takes over any part of any tail and may
-/// commit it; a submission may be refused while the next is accepted, and may happen in a later
-/// leadership of the same node than the one it was decided in; outcomes get lost; resignations and
-/// failures are told late; nodes restart from snapshots.
+/// - Terms advance without old leaders noticing.
+/// - A new leader inherits any prefix of any node's uncommitted entries and may commit it.
+/// - A proposal may be rejected while the next one is accepted, or be appended in a later term of
+///   the node that made it.
+/// - Outcomes are lost, and leadership losses and failures are reported late.
+/// - Nodes restart from snapshots.
 ///
-/// Checks after every applied entry: equal replicas; a batch applies only on the image it was
-/// decided on; what a caller was told is so.
+/// After every applied entry, it checks that all replicas have the same image, that a batch is
+/// applied only to the image it was decided on, and that every reply matches the log.
 final class AdversarialRaftLog {
 
-    /// @param uid names the decision; 0 for entries that decide nothing
-    /// @param decidedOn uid of the last decision in the image that this one was made on
+    /// An entry of the Raft log.
+    ///
+    /// @param uid the unique ID of the decision, or 0 if the entry contains none
+    /// @param decidedOn the `uid` of the last decision in the image on which this one was made
     private record Entry(long term, MetadataBatch batch, long uid, long decidedOn, Node author) {}
 
     private record Submission(MetadataBatch batch, long uid, long decidedOn) {}
 
-    /// One voter with its controller.
+    /// A voter and its controller.
     private final class Node {
         private ActiveController controller = newController();
         private ClusterImage image = ClusterImage.EMPTY;
@@ -83,12 +88,12 @@ final class AdversarialRaftLog {
         }
     }
 
-    /// One random step.
+    /// Performs one random action on a random node.
     void step() {
         var node = nodes.get(random.nextInt(nodes.size()));
         switch (random.nextInt(20)) {
             case 0 -> {
-                // Some runs change leaders all the time, others let them work.
+                // Depending on the seed, leaders change constantly or have time to make progress.
                 if (random.nextInt(faultPeriod) == 0) {
                     depose(random.nextBoolean() ? node : nodes.getFirst());
                 }
@@ -108,9 +113,9 @@ final class AdversarialRaftLog {
         }
     }
 
-    /// Faults stop: the newest leader commits what a caller wants.
+    /// Stops injecting faults and sends commands to the newest leader.
     ///
-    /// @return whether it did
+    /// @return whether the leader committed at least three of them
     boolean convergesWithoutFaults() {
         var leader = nodes.getFirst();
         for (var node : nodes) {
@@ -154,7 +159,8 @@ final class AdversarialRaftLog {
         return new ActiveController(ControllerSettings.DEFAULT, ConfigKeys::validate);
     }
 
-    /// Elected with a prefix of the tail that some node has; that node need not know.
+    /// Elects `node` with a random prefix of any node's uncommitted entries. The old leader is not
+    /// notified.
     private void elect(Node node) {
         if (node.term != 0) {
             return;
@@ -198,7 +204,8 @@ final class AdversarialRaftLog {
         }
     }
 
-    /// Only the newest leader can, and only together with an entry of its own term.
+    /// Commits up to `count` entries. Only the newest leader can commit, and only up to an entry of
+    /// its own term.
     private void commit(Node node, int count) {
         var end = Math.min(count, node.tail.size());
         if (node.term == 0
@@ -244,7 +251,7 @@ final class AdversarialRaftLog {
         }
     }
 
-    /// A new leader's own entry, which the state machine does not see.
+    /// Returns whether `entry` is a new leader's no-op entry, which the state machine does not see.
     private static boolean isStart(Entry entry) {
         return entry.batch() == START;
     }
@@ -254,7 +261,7 @@ final class AdversarialRaftLog {
             return;
         }
         if (node.term != 0 && committed.get(node.appliedCount).term() > node.term) {
-            // It only gets to see such an entry by following the leader that appended it.
+            // A node can see an entry of a later term only as a follower.
             depose(node);
         }
         var entry = committed.get(node.appliedCount++);
@@ -262,7 +269,7 @@ final class AdversarialRaftLog {
         if (isStart(entry)) {
             if (entry.term() == node.term) {
                 node.isReady = true;
-                // What an older leadership left behind is told before the new one.
+                // Events of an earlier leadership are delivered before the new one starts.
                 while (!node.delayedEvents.isEmpty()) {
                     deliverDelayedEvent(node);
                 }
@@ -372,16 +379,18 @@ final class AdversarialRaftLog {
         }
     }
 
-    /// A committed answer is visible in the log, at the offset that it names, to everyone.
+    /// Checks that a command gets only one reply, and that a committed result is visible in the log
+    /// at the offset in the reply.
     private void onReply(Node node, long commandId, CommandOutcome outcome) {
         if (commands.remove(commandId) == null) {
-            throw new AssertionError("command " + commandId + " answered twice");
+            throw new AssertionError("command " + commandId + " got two replies");
         }
         switch (outcome) {
             case Committed(var result, var offset) -> {
                 committedReplies++;
                 if (offset > node.appliedCount) {
-                    throw new AssertionError("told " + offset + " before it was applied");
+                    throw new AssertionError(
+                            "replied with offset " + offset + " before it was applied");
                 }
                 check(result, reference.get((int) offset), offset);
             }
@@ -393,7 +402,7 @@ final class AdversarialRaftLog {
     private void check(CommandResult result, ClusterImage image, long offset) {
         if (result instanceof CommandResult.ProducerIds(var first, var count)) {
             if (first <= lastProducerId || image.nextProducerId() != first + count) {
-                throw new AssertionError("ids from " + first + " given out twice");
+                throw new AssertionError("producer IDs from " + first + " were allocated twice");
             }
             lastProducerId = first;
         } else if (result instanceof CommandResult.Registered(var number)) {
@@ -401,10 +410,11 @@ final class AdversarialRaftLog {
                     image.brokers().all().stream()
                             .anyMatch(b -> b.registration().registrationNumber() == number);
             if (!isRegistered) {
-                throw new AssertionError("registration " + number + " is not in " + offset);
+                throw new AssertionError(
+                        "registration " + number + " is not in the image at offset " + offset);
             }
         } else {
-            throw new AssertionError("nobody asked for " + result);
+            throw new AssertionError("unexpected result " + result);
         }
     }
 }

@@ -30,6 +30,7 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.UUID;
 
+/// Tests the controller's decisions on a leader's ISR changes and fsync confirmations.
 class AlterPartitionDeciderTest {
 
     private static final ClusterImage IMAGE =

@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
+/// Tests session expiry, probing and the detection of brokers that are unfit to lead, using a
+/// manual clock.
 class BrokerHeartbeatManagerTest {
 
     private static final BrokersImage BROKERS = ControllerFixtures.live(3).brokers();
@@ -122,7 +124,7 @@ class BrokerHeartbeatManagerTest {
         open(1);
         advance(TIMEOUT - 5 * TICK);
 
-        // When: the controller stands still for far longer than the timeout.
+        // When: the controller pauses for much longer than the timeout.
         nowMs += 10 * TIMEOUT;
         sessions.tick(BROKERS, nowMs);
 
@@ -192,7 +194,9 @@ class BrokerHeartbeatManagerTest {
         assertThat(sessions.expiredBrokers(BROKERS)).isEmpty();
         close(1);
         sessions.onProbeFinished(new ProbeFinished(first.probeId(), 1, true));
-        assertThat(sessions.expiredBrokers(BROKERS)).as("an old probe of a new absence").isEmpty();
+        assertThat(sessions.expiredBrokers(BROKERS))
+                .as("the probe belongs to an earlier disconnect")
+                .isEmpty();
     }
 
     @Test
@@ -204,8 +208,7 @@ class BrokerHeartbeatManagerTest {
         assertThat(heartbeat(1, 0, 0)).isFalse();
         close(1);
 
-        // When: the earlier process is silent for the timeout, and the registered one a little
-        // later.
+        // When: first the stale incarnation times out, and later the registered one.
         advance(2 * TICK);
         assertThat(sessions.expiredBrokers(BROKERS)).isEmpty();
         advance(TIMEOUT);
@@ -252,7 +255,7 @@ class BrokerHeartbeatManagerTest {
                                 new HeartbeatReceived(1, incarnation(1), unreliableClock),
                                 BROKERS,
                                 nowMs))
-                .as("others may have to lead")
+                .as("triggers elections")
                 .isTrue();
         assertThat(sessions.unfitBrokers(BROKERS)).containsExactly(1);
         heartbeat(1, 5, 0);

@@ -47,6 +47,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
+/// Tests the decisions that [CommandDispatcher] returns for topic, configuration, broker and
+/// election commands.
 class CommandDispatcherTest {
 
     private static final ConfigScope TOPIC_SCOPE = new ConfigScope.Topic(TOPIC);
@@ -90,7 +92,9 @@ class CommandDispatcherTest {
         var fewer = IMAGE.with(List.of(new BrokerFenced(3, 3)));
         var grown =
                 (TopicCreatedOrAltered) accepted(decide(alterTopic(2, Map.of()), fewer)).result();
-        assertThat(grown.partitions().getFirst().replicas()).as("as many as before").hasSize(3);
+        assertThat(grown.partitions().getFirst().replicas())
+                .as("the replication factor is unchanged")
+                .hasSize(3);
         assertThat(grown.partitions().getFirst().isr()).doesNotContain(3);
     }
 
@@ -269,13 +273,13 @@ class CommandDispatcherTest {
                                         CommandDispatcher.decide(
                                                 elect(ElectionKind.PREFERRED), context(image, 2)))
                                 .records())
-                .as("its stream is down")
+                .as("the preferred replica is disconnected")
                 .isEmpty();
     }
 
     @Test
     void uncleanElectionPicksLiveReplicaIfLeaderless() {
-        // Given: nobody leads; the ISR's only member is fenced.
+        // Given: the partition has no leader, and its only ISR member is fenced.
         var orphan =
                 withPartition(
                                 ControllerFixtures.live(3),
@@ -292,7 +296,7 @@ class CommandDispatcherTest {
         assertThat(next.elr()).isEmpty();
         assertThat(next.uncleanEpoch()).isEqualTo(next.leaderEpoch());
         assertThat(accepted(decide(elect(ElectionKind.UNCLEAN), IMAGE)).records())
-                .as("it has a leader, and all are in sync")
+                .as("the partition has a leader and a full ISR")
                 .isEmpty();
     }
 

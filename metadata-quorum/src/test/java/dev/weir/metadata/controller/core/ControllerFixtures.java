@@ -24,7 +24,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Images and contexts for tests of decisions: brokers 1 to n, live unless a test says otherwise.
+/// Builds images, contexts and commands for tests of controller decisions. Brokers are numbered
+/// from 1 and are live unless a test changes that.
 final class ControllerFixtures {
 
     static final UUID TOPIC = new UUID(1, 1);
@@ -40,7 +41,8 @@ final class ControllerFixtures {
         return new UUID(200, nodeId);
     }
 
-    /// Live brokers 1 to `count`, registered with the numbers 1 to `count`.
+    /// Returns an image with unfenced brokers 1 to `count`, whose registration numbers equal their
+    /// IDs.
     static ClusterImage live(int count) {
         return live(count, _ -> Optional.empty());
     }
@@ -72,13 +74,14 @@ final class ControllerFixtures {
                 1);
     }
 
-    /// `image` with one topic of one partition in `state`.
+    /// Returns `image` with an added topic whose only partition has `state`.
     static ClusterImage withPartition(ClusterImage image, PartitionState state) {
         return image.with(
                 List.of(new TopicCreated(TOPIC, "orders"), new PartitionCreated(TOPIC, 0, state)));
     }
 
-    /// Replicas 1 to n; ISR and ELR as given; the first ISR member leads at epoch 5.
+    /// Returns a partition with replicas 1 to `replicas`, led by the first ISR member, at leader
+    /// epoch 5 and partition epoch 8.
     static PartitionState partition(int replicas, List<Integer> isr, List<Integer> elr) {
         return partition(
                 replicas,
@@ -108,7 +111,7 @@ final class ControllerFixtures {
                 DeletionBoundary.NONE);
     }
 
-    /// Streams up for exactly `streams`.
+    /// Returns a context in which exactly the brokers in `connected` have a heartbeat stream.
     static DecisionContext context(ClusterImage image, Integer... connected) {
         return new DecisionContext(
                 image,
@@ -120,7 +123,7 @@ final class ControllerFixtures {
                 ConfigKeys::validate);
     }
 
-    /// Streams up for every unfenced broker.
+    /// Returns a context in which every unfenced broker has a heartbeat stream.
     static DecisionContext allLive(ClusterImage image) {
         var connected =
                 image.brokers().all().stream().filter(b -> !b.isFenced()).map(b -> b.nodeId());
@@ -158,7 +161,7 @@ final class ControllerFixtures {
         return switch (decision) {
             case ControllerDecision.Accept accept -> accept;
             case ControllerDecision.Reject(var rejection) ->
-                    throw new AssertionError("refused: " + rejection);
+                    throw new AssertionError("rejected: " + rejection);
         };
     }
 

@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// A controller on a log of one voter; the test says when proposals are committed.
+/// Runs an [ActiveController] on a simulated single-voter log. The test controls the clock and
+/// decides when proposals are committed.
 final class ControllerHarness {
 
     final ActiveController controller;
@@ -35,7 +36,7 @@ final class ControllerHarness {
         controller = new ActiveController(settings, ConfigKeys::validate);
     }
 
-    /// An active controller whose proposals have all been applied.
+    /// Returns a harness with an active controller whose proposals have all been applied.
     static ControllerHarness active() {
         var log = new ControllerHarness(ControllerSettings.DEFAULT);
         log.handle(new BecameLeader(log.term, log.image));
@@ -43,12 +44,12 @@ final class ControllerHarness {
         return log;
     }
 
-    /// As [#active], with broker 1 registered and live.
+    /// Like [#active], with broker 1 registered and live.
     static ControllerHarness withBroker() {
         return withBrokers(1);
     }
 
-    /// As [#active], with brokers 1 to `count` registered and live.
+    /// Like [#active], with brokers 1 to `count` registered and live.
     static ControllerHarness withBrokers(int count) {
         var log = active();
         for (var node = 1; node <= count; node++) {
@@ -75,7 +76,7 @@ final class ControllerHarness {
                         proposed.add(MetadataBatchCodec.decode(propose.encoded()));
                 case ControllerEffect.Reply(var id, var outcome) -> {
                     if (replies.put(id, outcome) != null) {
-                        throw new AssertionError("command " + id + " answered twice");
+                        throw new AssertionError("command " + id + " got two replies");
                     }
                 }
                 case ControllerEffect.Activated _,
@@ -114,7 +115,7 @@ final class ControllerHarness {
         handle(new Tick());
     }
 
-    /// Ticks on time for `ms`.
+    /// Advances the clock by `ms`, ticking at the regular interval.
     void advance(long ms) {
         for (var passed = 0L; passed < ms; passed += ControllerSettings.DEFAULT.tickMs()) {
             tick(ControllerSettings.DEFAULT.tickMs());

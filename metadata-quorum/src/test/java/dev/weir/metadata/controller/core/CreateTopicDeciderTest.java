@@ -25,6 +25,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 
+/// Tests validation and replica placement when the controller creates a topic.
 class CreateTopicDeciderTest {
 
     private static final UUID ID = new UUID(7, 7);
@@ -166,7 +167,7 @@ class CreateTopicDeciderTest {
 
     @Test
     void inactiveBrokersGetReplicasOutsideIsr() {
-        // Given: of four brokers one is fenced and one is stopping.
+        // Given: four brokers, of which one is fenced and one is shutting down.
         var image =
                 ControllerFixtures.live(4)
                         .with(List.of(new BrokerFenced(4, 4), new BrokerShutdownStarted(3, 3)));

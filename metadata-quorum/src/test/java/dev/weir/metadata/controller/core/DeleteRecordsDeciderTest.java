@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 
+/// Tests how the controller stores the deletion offsets of a `DeleteRecords` command.
 class DeleteRecordsDeciderTest {
 
     private static final int EPOCH = 5;

@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
+/// Tests that the controller rejects a node that duplicates the ID or address of a running node,
+/// and admits restarted nodes.
 class DuplicateRegistrationGuardTest {
 
     private static final long TICK_MS = ControllerSettings.DEFAULT.tickMs();

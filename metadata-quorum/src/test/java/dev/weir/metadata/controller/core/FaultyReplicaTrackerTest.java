@@ -32,7 +32,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// A live node that says that something is wrong with one of its replicas.
+/// Tests how a live broker's reports of faulty replicas affect the ISR, the ELR and leadership.
 class FaultyReplicaTrackerTest {
 
     private static ReportFaultyReplicas report(
@@ -51,7 +51,8 @@ class FaultyReplicaTrackerTest {
         return new ReportFaultyReplicas(node, process, number, faults);
     }
 
-    /// All live; the replicas on these nodes are reported.
+    /// Returns a context in which all brokers are live and the replicas on `nodes` are reported
+    /// offline.
     private static DecisionContext offline(PartitionState state, int... nodes) {
         return faulty(OFFLINE, state, nodes);
     }
@@ -106,7 +107,9 @@ class FaultyReplicaTrackerTest {
         assertThat(reconciled(FULL, state, 1).leader()).hasValue(2);
         assertThat(reconciled(FULL, state, 1).isr()).containsExactly(2, 3);
         assertThat(reconciled(FULL, state, 2, 3).isr()).containsExactly(1);
-        assertThat(reconciled(FULL, state, 1, 2, 3)).as("all full: reads go on").isEqualTo(state);
+        assertThat(reconciled(FULL, state, 1, 2, 3))
+                .as("all replicas are full, so reads must continue")
+                .isEqualTo(state);
     }
 
     @Test
@@ -188,7 +191,7 @@ class FaultyReplicaTrackerTest {
         assertThat(reconciled(state, 2).isr()).containsExactly(1, 3);
     }
 
-    /// All restarted; node 1 came first, and its log was refused.
+    /// All nodes restarted. Node 1 came back first, but its log failed to open.
     @Test
     void elrMemberReplacesOfflineSoleIsrMember() {
         var next = reconciled(partition(3, List.of(1), List.of(2, 3)), 1);
@@ -254,7 +257,7 @@ class FaultyReplicaTrackerTest {
                 .isEqualTo(Code.STALE_INCARNATION);
     }
 
-    /// Through the whole controller.
+    /// Runs through the whole controller rather than a single decider.
     @Test
     void reportMovesLeadershipImmediately() {
         var log = ControllerHarness.withBrokers(3);

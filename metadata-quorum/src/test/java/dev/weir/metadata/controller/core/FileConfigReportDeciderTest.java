@@ -28,7 +28,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests how a cluster takes its topic defaults from files, and how they are then resolved.
+/// Tests how a cluster derives its initial topic defaults from the brokers' configuration files,
+/// and how those defaults are resolved.
 class FileConfigReportDeciderTest {
 
     private static final UUID TOPIC = new UUID(1, 2);

@@ -21,7 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// A node at feature level 1 halts when it reads a group configuration.
+/// Tests that group configurations require feature level 2, because a node at level 1 halts when it
+/// reads one.
 class GroupConfigFeatureLevelTest {
 
     private static final ConfigScope GROUP = new ConfigScope.Group("billing");
@@ -57,7 +58,8 @@ class GroupConfigFeatureLevelTest {
         assertThat(records(set(cluster(2, 2, 2), "10000", true))).isEmpty();
     }
 
-    /// A cluster at level 1 whose nodes are down and support these highest levels.
+    /// Returns a cluster at feature level 1 with one fenced node per argument, which is that node's
+    /// highest supported level.
     private static ClusterImage cluster(int... maxLevels) {
         var records = new ArrayList<MetadataRecord>();
         records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, 1));

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// A follower has committed records that its leader, node 1 in epoch 5, lacks.
+/// Tests the controller's response when a follower reports that the leader (node 1, epoch 5) lacks
+/// committed records.
 class IncompleteLeaderDemotionTest {
 
     private static ClusterImage image(PartitionState state) {

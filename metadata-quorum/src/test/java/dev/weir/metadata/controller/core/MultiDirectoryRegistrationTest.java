@@ -21,7 +21,8 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Node 1 has two directories, with partition 0 in its main one and partition 1 in the other.
+/// Tests the registration of a broker with an offline or stale data directory. Node 1 has partition
+/// 0 in its main directory and partition 1 in a second one.
 class MultiDirectoryRegistrationTest {
 
     private static final UUID EXTRA_DIRECTORY = new UUID(77, 1);

@@ -26,6 +26,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeSet;
 
+/// Tests how [PartitionLeaderElector] changes the leader, ISR and ELR when brokers are fenced, shut
+/// down, become unfit or lose a directory.
 class PartitionLeaderElectorTest {
 
     private static final PartitionState ALL_IN_SYNC = partition(3, List.of(1, 2, 3), List.of());
@@ -98,7 +100,7 @@ class PartitionLeaderElectorTest {
 
     @Test
     void stoppingMemberStaysWhenNoOtherCanLead() {
-        // Given: the others are not fenced, but their streams are down.
+        // Given: the other brokers are disconnected but not fenced.
         var image = stopping(withPartition(ControllerFixtures.live(3), ALL_IN_SYNC), 1);
 
         assertThat(reconciled(image, 1)).isEmpty();
@@ -111,7 +113,7 @@ class PartitionLeaderElectorTest {
 
     @Test
     void fencedMemberStaysInIsrWhileNoOtherIsLive() {
-        // Given: 2 is not fenced, but its stream is down too.
+        // Given: broker 2 is disconnected but not fenced.
         var isr = partition(3, List.of(1, 2), List.of());
         var image = fence(withPartition(ControllerFixtures.live(3), isr), 1);
 
@@ -168,7 +170,7 @@ class PartitionLeaderElectorTest {
 
     @Test
     void clearsElrWhenMinIsrIsMet() {
-        // Given: a minimum of one
+        // Given: `min.insync.replicas` is 1.
         var image =
                 fence(withPartition(ControllerFixtures.live(3), ALL_IN_SYNC), 1)
                         .with(
@@ -182,10 +184,11 @@ class PartitionLeaderElectorTest {
         assertThat(reconciled(image, 2, 3).orElseThrow().elr()).isEmpty();
     }
 
-    /// Alone it commits, so that nobody else can be known to hold everything.
+    /// The new leader commits on its own, so no other replica is known to have all committed
+    /// records.
     @Test
     void elrElectionWithMinIsrOneClearsElr() {
-        // Given: a minimum of one
+        // Given: `min.insync.replicas` is 1.
         var state = partition(3, List.of(1), List.of(2, 3));
         var image =
                 fence(withPartition(ControllerFixtures.live(3), state), 1, 3)
@@ -233,7 +236,9 @@ class PartitionLeaderElectorTest {
                 .as("3 has not reported")
                 .isEmpty();
         all.logEnds().put(P0, 3, incarnation(9), new LogEnd(5, 90));
-        assertThat(PartitionLeaderElector.reconcile(P0, lost, all)).as("another process").isEmpty();
+        assertThat(PartitionLeaderElector.reconcile(P0, lost, all))
+                .as("the report is from another incarnation")
+                .isEmpty();
         all.logEnds().put(P0, 3, incarnation(3), new LogEnd(5, 60));
         assertThat(PartitionLeaderElector.reconcile(P0, lost, all).orElseThrow().leader())
                 .hasValue(3);
@@ -266,7 +271,7 @@ class PartitionLeaderElectorTest {
 
     @Test
     void memberWithFailedDirectoryLeavesIsrWithoutEnteringElr() {
-        // Given: ISR {1, 2} of three, so that leaving puts the ISR below the minimum
+        // Given: an ISR of {1, 2}, so that removing a member puts it below the minimum.
         var image =
                 withPartition(ControllerFixtures.live(3), partition(3, List.of(1, 2), List.of()))
                         .with(List.of(new DirectoryFailed(1, ControllerFixtures.directory(1))));
@@ -282,7 +287,7 @@ class PartitionLeaderElectorTest {
 
     @Test
     void elrElectionDropsMemberWithFailedDirectory() {
-        // Given: the only ISR member failed; 3, eligible too, is merely down
+        // Given: the directory of the only ISR member has failed, and ELR member 3 is only fenced.
         var image =
                 fence(
                                 withPartition(

@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeSet;
 
+/// Tests the periodic transfer of leadership to preferred replicas, and draining a broker's
+/// leaderships.
 class PreferredLeaderBalancerTest {
 
     private static final long INTERVAL_MS = 300_000;
@@ -108,7 +110,7 @@ class PreferredLeaderBalancerTest {
         var second = balancer.tick(allLive(image.with(first)), INTERVAL_MS + 100);
 
         assertThat(first).hasSize(ControllerMaintenance.MAX_RECORDS);
-        // One is less than the share that may stay where it is.
+        // The one remaining partition is below the imbalance threshold.
         assertThat(second).isEmpty();
     }
 
@@ -127,7 +129,8 @@ class PreferredLeaderBalancerTest {
         assertThat(ControllerMaintenance.reconcilePartitions(context(drained, 1), 10)).isEmpty();
     }
 
-    /// Partitions with replicas 1, 2, 3; node 2 leads the first `elsewhere`, node 1 the others.
+    /// Returns `count` partitions with replicas 1, 2 and 3. Node 2 leads the first `elsewhere` of
+    /// them, and node 1 the rest.
     private static ClusterImage partitions(int count, int elsewhere) {
         var records = new ArrayList<MetadataRecord>();
         records.add(new TopicCreated(TOPIC, "orders"));

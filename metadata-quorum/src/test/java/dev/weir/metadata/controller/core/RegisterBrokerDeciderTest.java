@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
+/// Tests the validation of broker registrations and their effect on the broker's partitions.
 class RegisterBrokerDeciderTest {
 
     private static final UUID NEXT = new UUID(300, 1);
@@ -60,7 +61,7 @@ class RegisterBrokerDeciderTest {
 
     @Test
     void newIncarnationMustNameCurrentRegistration() {
-        // Given: brokers 1 to 3 have the numbers 1 to 3.
+        // Given: brokers 1 to 3 have registration numbers 1 to 3.
         var context = allLive(ControllerFixtures.live(3));
 
         // When, Then
@@ -223,7 +224,8 @@ class RegisterBrokerDeciderTest {
 
     @Test
     void registrationWithMaxReplicasFitsInOneBatch() {
-        // Given: three replicas each, high epochs, each in a topic of its own
+        // Given: the worst case for size, with three replicas, high epochs and one topic per
+        // partition.
         var settings = ControllerSettings.DEFAULT;
         var records = new ArrayList<MetadataRecord>();
         for (var i = 0; i < settings.maxReplicasPerBroker(); i++) {

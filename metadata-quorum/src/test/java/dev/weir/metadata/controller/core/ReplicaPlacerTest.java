@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 
+/// Tests that [ReplicaPlacer] spreads replicas and leaders evenly over brokers and racks.
 class ReplicaPlacerTest {
 
     @Test
@@ -83,7 +84,7 @@ class ReplicaPlacerTest {
     void spreadsTopicLeadersEvenlyRegardlessOfExistingLoad() {
         var random = new Random(1);
         for (var round = 0; round < 200; round++) {
-            // Given: topics from before, on some of the brokers; the others joined later.
+            // Given: existing topics on some brokers; the other brokers joined later.
             var brokers = 1 + random.nextInt(7);
             var racks = 1 + random.nextInt(4);
             var image =
@@ -93,7 +94,7 @@ class ReplicaPlacerTest {
                 image = withTopic(image, partitions, 1 + random.nextInt(older));
             }
 
-            // When: a topic is made, and gets more partitions later
+            // When: a topic is created and later gets more partitions.
             var rf = 1 + random.nextInt(Math.min(3, brokers));
             var count = 1 + random.nextInt(20);
             var live = ControllerFixtures.allLive(image).usableBrokers();

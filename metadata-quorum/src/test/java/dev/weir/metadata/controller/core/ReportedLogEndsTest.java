@@ -22,11 +22,12 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
+/// Tests when [ReportedLogEnds] keeps and discards the log ends of recovering replicas.
 class ReportedLogEndsTest {
 
     private final ReportedLogEnds ends = new ReportedLogEnds();
 
-    /// Waits for nodes 1 and 2.
+    /// An image whose partition waits for the log ends of nodes 1 and 2.
     private final ClusterImage waiting =
             withPartition(
                     ControllerFixtures.live(2),

@@ -25,12 +25,13 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// A process registers with a directory that an I/O error had stopped.
+/// Tests the registration of a broker with a data directory that previously failed with an I/O
+/// error.
 class RestoredDirectoryTest {
 
     private static final UUID NEXT = new UUID(300, 1);
 
-    /// Node 1 starts on it again, after an operator removed the file that kept it from that.
+    /// Returns node 1's registration after an operator removed the directory's failure marker.
     private static RegisterBroker cleared(boolean isSameBoot) {
         var plain = unmarked(isSameBoot);
         return new RegisterBroker(
@@ -47,7 +48,7 @@ class RestoredDirectoryTest {
                 plain.directories());
     }
 
-    /// The failure has left nothing on the disk.
+    /// Returns node 1's registration after a failure that left no marker on the disk.
     private static RegisterBroker unmarked(boolean isSameBoot) {
         return ControllerFixtures.register(1, NEXT, 1, isSameBoot, directory(1));
     }

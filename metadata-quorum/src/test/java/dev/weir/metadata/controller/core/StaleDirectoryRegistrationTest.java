@@ -18,12 +18,13 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// A process registers with a directory that was copied before another process used it last.
+/// Tests the registration of a broker with an outdated copy of its data directory, such as a
+/// restored backup.
 class StaleDirectoryRegistrationTest {
 
     private static final UUID NEXT = new UUID(300, 1);
 
-    /// Of an earlier process than the one that is registered.
+    /// An incarnation older than the registered one.
     private static final UUID EARLIER = new UUID(300, 0);
 
     private static PartitionState after(PartitionState state, UUID... lastIncarnations) {

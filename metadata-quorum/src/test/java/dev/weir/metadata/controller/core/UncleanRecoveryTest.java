@@ -24,7 +24,8 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Power losses under `durability=replicated`, through the whole controller.
+/// Tests leader election after power losses with `durability=replicated`, through the whole
+/// controller.
 class UncleanRecoveryTest {
 
     private static final UUID TOPIC = new UUID(8, 8);
@@ -49,13 +50,13 @@ class UncleanRecoveryTest {
 
     @Test
     void clearsRecoveringOnceNewLeaderIsConfirmed() {
-        // Given: the leader 1 loses power; another member leads.
+        // Given: leader 1 loses power, and another ISR member takes over.
         var next = restartUncleanly(1);
         assertThat(partition().recovering()).containsExactly(1);
         var leader = partition().leader().getAsInt();
         assertThat(leader).isNotEqualTo(1);
 
-        // When: it beats, but from an image that does not show its election.
+        // When: the new leader sends a heartbeat with a metadata offset from before its election.
         heartbeat(leader, 1);
 
         // Then
@@ -68,7 +69,7 @@ class UncleanRecoveryTest {
 
     @Test
     void electsLongestLogAfterAllReplicasLosePower() {
-        // Given: nobody was heard in between.
+        // Given: all nodes restart before any new leader sends a heartbeat.
         var incarnations = List.of(restartUncleanly(1), restartUncleanly(2), restartUncleanly(3));
         assertThat(partition().isr()).isEmpty();
         assertThat(partition().elr()).isEmpty();
@@ -82,7 +83,7 @@ class UncleanRecoveryTest {
         // When
         report(1, incarnations.get(0), new LogEnd(3, 10));
         report(3, incarnations.get(2), new LogEnd(2, 99));
-        assertThat(partition().leader()).as("2 is missing").isEmpty();
+        assertThat(partition().leader()).as("node 2 has not reported").isEmpty();
         report(2, incarnations.get(1), new LogEnd(3, 11));
 
         // Then

@@ -25,6 +25,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalInt;
 
+/// Round-trips random instances of every controller command and outcome, and checks that malformed
+/// input is rejected.
 class CommandCodecTest {
 
     private static final int ROUNDS = 50;
@@ -42,7 +44,7 @@ class CommandCodecTest {
                 cases.add(Command.parseFrom(bytes).getCommandCase());
             }
         }
-        // Each on its own field, and no field that no command uses.
+        // Every field of the protobuf oneof is used by a command.
         assertThat(cases).hasSize(Command.CommandCase.values().length - 1);
     }
 

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Makes instances of records and sealed interfaces from what their declarations say, so that a new
-/// one is covered without anybody having thought of it.
+/// Generates random instances of records and sealed interfaces by reflection, so that tests cover
+/// new types automatically.
 final class RandomValueGenerator {
 
     private final Random random;
@@ -31,7 +31,7 @@ final class RandomValueGenerator {
         random = new Random(seed);
     }
 
-    /// Every concrete type below a sealed interface.
+    /// Returns all concrete subtypes of a sealed interface.
     static List<Class<?>> concreteTypes(Class<?> sealed) {
         if (!sealed.isSealed()) {
             return List.of(sealed);
@@ -41,7 +41,7 @@ final class RandomValueGenerator {
                 .toList();
     }
 
-    /// One random value of a type.
+    /// Returns a random value of `type`.
     Object value(Type type) {
         if (type instanceof ParameterizedType generic) {
             return collection((Class<?>) generic.getRawType(), generic.getActualTypeArguments());
@@ -108,7 +108,7 @@ final class RandomValueGenerator {
             }
             return map;
         }
-        throw new IllegalStateException("no values of " + raw);
+        throw new IllegalStateException("cannot generate values of " + raw);
     }
 
     private Object instance(Class<?> type) {

@@ -44,7 +44,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// One gate over an empty Raft log whose set of voters the test controls.
+/// Tests a [VoterAdmissionGate] on a fake, empty Raft log whose voter set the test controls.
 class VoterAdmissionGateTest {
 
     private static final int CLOSED_PORT = 9;

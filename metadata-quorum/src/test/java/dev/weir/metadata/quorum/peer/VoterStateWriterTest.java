@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
+/// Tests that [VoterStateWriter] writes only changed state, and how it handles a hung write and
+/// shutdown.
 class VoterStateWriterTest {
 
     private static final PersistedVoterState CHANGED = PersistedVoterState.EMPTY.withoutLog();

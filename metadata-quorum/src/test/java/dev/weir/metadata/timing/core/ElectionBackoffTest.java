@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.LongStream;
 
+/// Tests how [ElectionBackoff] extends the election timeout after failed terms and slow flushes.
 class ElectionBackoffTest {
 
     private final ElectionBackoff backoff = new ElectionBackoff(2_000, 7);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests how [PauseHistory] detects process pauses from late ticks and extends timeouts.
 class PauseHistoryTest {
 
     private static final long TICK_MS = 500;

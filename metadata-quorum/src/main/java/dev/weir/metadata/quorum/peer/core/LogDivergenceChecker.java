@@ -26,7 +26,7 @@ public final class LogDivergenceChecker {
         record Purged() implements Entry {}
     }
 
-    /// One batch of this voter's log, and what the other voter has at the same index.
+    /// One batch of this voter's log, and the other voter's entry at the same index.
     ///
     /// @param isCommitted whether this voter knows its batch to be committed
     public record Sample(long index, boolean isCommitted, Entry.Present own, Entry other) {}
@@ -34,10 +34,10 @@ public final class LogDivergenceChecker {
     /// The outcome of a comparison.
     public sealed interface Result {
 
-        /// Nothing contradicts. One log may be behind, or have entries that Raft will replace.
+        /// The logs do not conflict. One may be behind, or have entries that Raft will replace.
         record Compatible() implements Result {}
 
-        /// The other voter no longer has what is needed to tell.
+        /// The other voter has purged the entries that the comparison needs.
         record Unknown() implements Result {}
 
         /// The logs belong to different histories.

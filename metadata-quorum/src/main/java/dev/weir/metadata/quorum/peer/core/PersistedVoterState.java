@@ -7,15 +7,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// The state that a voter persists beside its Raft log. A *start* is the random id of one process
-/// of a voter.
+/// The state that a quorum voter stores beside its Raft log to detect that a disk is an outdated
+/// copy or that logs have diverged. Each run of a voter's process has a random *start id*, which
+/// the other voters record.
 ///
-/// @param starts this voter's starts that the disk accounts for, oldest first
-/// @param peerStarts the latest known start of each other voter, by voter name
+/// @param starts the start ids of this voter that the disk accounts for, oldest first
+/// @param peerStarts the latest known start id of each other voter, by peer id
 /// @param isStale whether the disk is known to lack votes or entries, and has not caught up yet
 /// @param lostVoteTerm the highest term in which this voter may have cast a vote that the disk does
 ///   not have; 0 if it was never stale
-/// @param divergences the voters whose logs contradict this one's, by voter name
+/// @param divergences the voters whose logs contradict this one's, by peer id
 public record PersistedVoterState(
         List<UUID> starts,
         SortedMap<String, UUID> peerStarts,
@@ -35,8 +36,8 @@ public record PersistedVoterState(
 
     /// Returns the state of this voter after an operator has discarded its log.
     ///
-    /// The forgotten term belongs to the discarded history. The kept history may be in an earlier
-    /// term, and this voter must be able to follow its leader.
+    /// `lostVoteTerm` is reset, because it belongs to the discarded history. The surviving history
+    /// may be in an earlier term, and this voter must be able to follow its leader.
     public PersistedVoterState withoutLog() {
         return new PersistedVoterState(starts, peerStarts, true, 0, new TreeMap<>());
     }

@@ -5,14 +5,14 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A voter's Raft state at one moment.
+/// A snapshot of a voter's Raft state.
 ///
 /// @param term the voter's current term
-/// @param isLeader whether it leads that term
+/// @param isLeader whether it is the leader in that term
 /// @param last the last entry of its log or snapshot
 /// @param commitIndex the last index that it knows to be committed; -1 if there is none
-/// @param voters quorum address by voter name, from the newest configuration in its log. During a
-///   change it has the old and the new voters
+/// @param voters the quorum addresses by peer id, from the latest configuration in its log. During
+///   a change, it includes both the old and the new voters.
 public record RaftState(
         long term,
         boolean isLeader,

@@ -11,22 +11,25 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Decides with which other voters one process of a voter may exchange votes and log entries (ADR
-/// 0024).
+/// Decides with which other voters this voter may exchange Raft votes and log entries. It protects
+/// the quorum from cloned voters, disks restored from an old copy, and diverged logs (ADR 0024).
 ///
-/// - **Identity.** Voters call each other at their quorum addresses and persist the start that
-///   responds. A process takes part only with voters that have persisted its start. A copy at
+/// Each run of a voter's process has a random *start id*. There are three checks:
+///
+/// - **Identity.** Voters call each other at their quorum addresses and persist the start id in the
+///   response. A process takes part only with voters that have persisted its start id. A clone at
 ///   another address is never called, so it never takes part.
-/// - **Freshness.** If another voter has persisted a start that this disk does not account for, the
-///   disk is stale. A stale voter learns from the others the highest term and the best log that it
-///   may have contributed to, and acts as if it had both until it has caught up.
-/// - **History.** Voters whose logs contradict each other exchange nothing.
+/// - **Freshness.** If another voter has persisted a start id that this disk does not account for,
+///   the disk is stale. A stale voter learns from the others the highest term and the most
+///   up-to-date log that it may have contributed to, and votes as if it had both until it has
+///   caught up.
+/// - **History.** Voters whose logs contradict each other exchange no votes or entries.
 ///
 /// The caller must make [#state] durable before it sends the result of [#status]. Not thread-safe.
 public final class VoterAdmission {
 
-    /// The number of own starts that are kept. A voter that is absent for more starts than this
-    /// causes one unnecessary recovery, which is safe.
+    /// The number of this voter's start ids that are kept. A peer that misses more restarts than
+    /// this causes one unnecessary recovery, which is safe.
     static final int MAX_STARTS = 256;
 
     private final String self;
@@ -48,10 +51,10 @@ public final class VoterAdmission {
     /// The voters that have responded, or whose call has failed, at least once.
     private final Set<String> called = new TreeSet<>();
 
-    /// The voters that have persisted this start.
+    /// The voters that have persisted this process's start id.
     private final Set<String> confirmed = new TreeSet<>();
 
-    /// The lowest term and log that a stale voter may support.
+    /// The lowest term and log position that a stale voter may vote for.
     private record Floor(long term, LogPosition last) {}
 
     /// A request for a vote, sent or received.
@@ -61,7 +64,7 @@ public final class VoterAdmission {
     /// @param last the end of the candidate's log
     public record VoteRequest(boolean isPreVote, long term, LogPosition last) {}
 
-    /// Why a starting voter does not take part yet.
+    /// The reason why a starting voter does not take part in the quorum yet.
     public sealed interface Blocker {
 
         /// The disk is stale.
@@ -73,9 +76,11 @@ public final class VoterAdmission {
         record NotReached(List<String> voters) implements Blocker {}
     }
 
-    /// @param self this voter's name
-    /// @param start the random id of this process
-    /// @param state what the disk has
+    /// Creates the state machine for one process.
+    ///
+    /// @param self this voter's peer id
+    /// @param start the random start id of this process
+    /// @param state the state read from disk
     /// @param own this voter's Raft state
     public VoterAdmission(String self, UUID start, PersistedVoterState state, RaftState own) {
         this.self = self;
@@ -88,7 +93,7 @@ public final class VoterAdmission {
         this.own = own;
     }
 
-    /// Returns what must be persisted.
+    /// Returns the state that must be persisted.
     public PersistedVoterState state() {
         return new PersistedVoterState(starts, peerStarts, isStale, lostVoteTerm, divergences);
     }
@@ -115,10 +120,10 @@ public final class VoterAdmission {
         }
     }
 
-    /// Takes the response of a voter that was called at its quorum address.
+    /// Handles the response of a voter that was called at its quorum address.
     ///
     /// @param comparison the outcome of comparing the two logs in that call
-    /// @param difference what differs; used only if the logs have diverged
+    /// @param difference a description of the divergence; used only if the logs have diverged
     public void onStatus(
             String peer,
             VoterPeerStatus status,
@@ -127,7 +132,7 @@ public final class VoterAdmission {
         called.add(peer);
         statuses.put(peer, status);
         updateDivergence(peer, status, comparison, difference);
-        // An unaccounted start stays on record until the peer has seen it.
+        // Keep a start id that the peer's disk does not account for until the peer has seen it.
         var recorded = peerStarts.get(peer);
         if (recorded == null || status.starts().contains(recorded)) {
             peerStarts.put(peer, status.start());
@@ -142,8 +147,8 @@ public final class VoterAdmission {
         }
     }
 
-    /// Often only one of the two voters can see the contradiction, so each keeps the other's
-    /// finding.
+    /// Updates the divergence from the local comparison or the peer's report, because often only
+    /// one of the two voters can detect it.
     private void updateDivergence(
             String peer,
             VoterPeerStatus status,
@@ -172,20 +177,19 @@ public final class VoterAdmission {
         }
     }
 
-    /// Notes that a call to a voter has failed.
+    /// Records that a call to a voter has failed.
     public void onUnreachable(String peer) {
         called.add(peer);
     }
 
-    /// Notes that a voter runs a version without these checks. It is trusted, so that a rolling
+    /// Records that a voter runs a version without these checks. It is trusted, so that a rolling
     /// upgrade keeps its majority.
     public void onUnsupported(String peer) {
         called.add(peer);
         confirmed.add(peer);
     }
 
-    /// Takes this voter's current Raft state, and ends the recovery of a stale voter that has
-    /// caught up.
+    /// Updates this voter's Raft state, and ends the recovery of a stale voter that has caught up.
     ///
     /// @param isDurable whether the log is flushed up to its end
     public void onOwnState(RaftState raft, boolean isDurable) {
@@ -223,14 +227,15 @@ public final class VoterAdmission {
                 .isPresent();
     }
 
-    /// Returns whether this voter may take entries or a snapshot from the leader of a term. Before
-    /// the first ones of a connection, the leader must also have responded to a new call and
-    /// [#isConfirmedBy] must hold.
+    /// Returns whether this voter may accept entries or a snapshot from the leader of a term.
+    /// Before the first ones on a connection, the leader must also have responded to a new call,
+    /// and [#isConfirmedBy] must hold.
     public boolean canFollow(String leader, long term) {
         return !isDiverged(leader) && floor().filter(floor -> term >= floor.term()).isPresent();
     }
 
-    /// Returns whether a voter has persisted this start, or does not count this node as a voter.
+    /// Returns whether a voter has persisted this process's start id, or does not count this node
+    /// as a voter.
     public boolean isConfirmedBy(String peer) {
         return confirmed.contains(peer) || isUnknownTo(peer);
     }
@@ -240,15 +245,16 @@ public final class VoterAdmission {
         return status != null && !status.raft().voters().containsKey(self);
     }
 
-    /// Every voter that can be reached is heard first, because any one may know of a later start.
+    /// Returns whether a majority has persisted this start id. Every voter must have been called
+    /// first, because any of them may know of a later start.
     private boolean isConfirmedByMajority() {
         var others = otherVoters();
         long count = 1 + others.stream().filter(confirmed::contains).count();
         return called.containsAll(others) && 2 * count > others.size() + 1;
     }
 
-    /// Returns what this voter may have promised, or empty if too few voters have responded to
-    /// tell.
+    /// Returns the highest term and log that this voter may have acknowledged, or empty if too few
+    /// voters have responded to determine them.
     private Optional<Floor> floor() {
         long term = lostVoteTerm;
         var last = LogPosition.NONE;
@@ -268,8 +274,8 @@ public final class VoterAdmission {
         return Optional.of(new Floor(term, last));
     }
 
-    /// Enough voters have responded if every majority that included this voter has a current member
-    /// among them, or if there is no other voter to ask.
+    /// Returns the voters that must still respond. None is needed if every majority that included
+    /// this voter has a current member that has responded, or if all others have responded.
     private List<String> awaitedWitnesses() {
         var others = otherVoters();
         int voters = others.size() + 1;
@@ -284,7 +290,8 @@ public final class VoterAdmission {
                 : others.stream().filter(peer -> !witnesses.containsKey(peer)).toList();
     }
 
-    /// The voters of the most up-to-date log, since a stale log may name voters that were replaced.
+    /// Returns the voters of the most up-to-date log, since a stale log may list voters that were
+    /// replaced.
     private SortedMap<String, String> newestVoters() {
         var newest = own;
         for (var entry : statuses.entrySet()) {
@@ -302,7 +309,7 @@ public final class VoterAdmission {
         return others;
     }
 
-    /// Returns the quorum address of every voter that is to be called, by voter name.
+    /// Returns the quorum address of every voter that must be called, by peer id.
     public SortedMap<String, String> peers() {
         var peers = new TreeMap<>(newestVoters());
         peers.putAll(own.voters());
@@ -310,7 +317,8 @@ public final class VoterAdmission {
         return peers;
     }
 
-    /// Returns whether there is no reason to call a voter again before it calls or leads.
+    /// Returns whether a voter need not be called again until it calls this one or becomes the
+    /// leader.
     public boolean isSettledWith(String peer) {
         return confirmed.contains(peer) && !isStale && !isDiverged(peer);
     }
@@ -321,7 +329,8 @@ public final class VoterAdmission {
         return status != null && status.isStale();
     }
 
-    /// Returns what differs between this voter's log and a voter's, whichever of them found it.
+    /// Returns a description of the divergence between this voter's log and a peer's, whichever of
+    /// them detected it.
     public Optional<String> divergence(String peer) {
         return Optional.ofNullable(divergences.get(peer)).map(LogDivergence::description);
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.TreeMap;
 
-/// The cases of an uncommitted entry, which the simulator rarely reaches.
+/// Tests [LogDivergenceChecker] on uncommitted entries, a case that the simulator rarely reaches.
 class LogDivergenceCheckerTest {
 
     @Test
